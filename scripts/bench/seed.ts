@@ -1,8 +1,8 @@
 import { openLevelStore } from "../../src/adapters/store-level/store-level.ts";
 import { taskIdOf } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
+import type { TaskRecord } from "../../src/core/record/record.ts";
 import type { RegisterState } from "../../src/core/register/acceptor-state.ts";
-import type { TaskRecord } from "../../src/core/task/record.ts";
 import { stampOf } from "../../src/engine/replica/summaries/ledger.ts";
 import { sha256 } from "../../src/node/sha256.ts";
 import type { Store, StoreOperation } from "../../src/ports/store.ts";

@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
-import type { FileReference } from "../core/task/file-reference.ts";
+import type { FileReference } from "../core/spec/file-reference.ts";
 import type { ArchiveEntry } from "./entry.ts";
 import { localAccessOf } from "./local-script.ts";
 import { tarOf } from "./pack.ts";

@@ -11,9 +11,9 @@ import type {
   Removal,
   RemovalPreview,
 } from "../core/membership/removal.ts";
-import type { UsageHistoryView, UsageView } from "../core/resources/usage-view.ts";
 import type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
 import type { OpenCommandsView } from "../core/stream/commands.ts";
+import type { UsageHistoryView, UsageView } from "../core/task/usage-view.ts";
 import { type Api, apiOf, noTimeout } from "./api/call.ts";
 import type { Http } from "./http.ts";
 

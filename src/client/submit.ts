@@ -1,6 +1,6 @@
 import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
 import { BlanketError } from "../core/errors.ts";
-import type { ArrayLimits } from "../core/group/array.ts";
+import type { ArrayLimits } from "../core/spec/array.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { requestOf } from "./api/call.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";

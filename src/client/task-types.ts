@@ -3,7 +3,7 @@ import type {
   Definitions,
   RemovedType,
   ScheduleFile,
-} from "../core/task-type/applied.ts";
+} from "../core/named/applied-type.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import { endpoint, precondition } from "./api/endpoint.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";

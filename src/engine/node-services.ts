@@ -1,7 +1,7 @@
 import type { DisownedReason } from "../core/membership/state.ts";
 import { recordDigest } from "../core/reconcile/digest.ts";
 import { createDigestTrie, type DigestTrie } from "../core/reconcile/trie.ts";
-import type { TaskRecord } from "../core/task/record.ts";
+import type { TaskRecord } from "../core/record/record.ts";
 import type { Driver } from "../ports/driver.ts";
 import { createPeerGate } from "./access/peer-gate.ts";
 import { createSecrets, withMissingSecrets } from "./access/secrets.ts";

@@ -14,8 +14,8 @@ import {
 import { type CgroupPaths, controllers } from "../contract/keeper/own-cgroups.ts";
 import type { RunControl } from "../core/driver/control.ts";
 import type { TaskId } from "../core/ids.ts";
-import type { RunEnd } from "../core/journal.ts";
 import type { RunLimits } from "../core/resources/enforcement.ts";
+import type { RunEnd } from "../core/store/journal.ts";
 
 /** One fact of the keeper's journal, in the order in which they come about. */
 export type JournalLine =

@@ -1,6 +1,6 @@
 import type { RunName } from "../contract/keeper/line-fields.ts";
-import type { RunEnd } from "../core/journal.ts";
 import { maskText } from "../core/log/masker.ts";
+import type { RunEnd } from "../core/store/journal.ts";
 import { awaitGuests, dismissGuests } from "./guests.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";

@@ -8,7 +8,7 @@ import {
   type StartLine,
 } from "../contract/keeper/protocol.ts";
 import { msPerTick } from "../contract/proc/stat.ts";
-import type { RunFacts } from "../core/journal.ts";
+import type { RunFacts } from "../core/store/journal.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { forget, forgetOthers, repeat } from "./report.ts";

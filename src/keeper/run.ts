@@ -1,13 +1,13 @@
 import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { StartLine } from "../contract/keeper/protocol.ts";
+import type { Reason } from "../core/causes.ts";
 import type { RunControl } from "../core/driver/control.ts";
-import type { RunEnd, RunFacts } from "../core/journal.ts";
 import { limits } from "../core/limits.ts";
 import { pidsLimitReached, survivedKills } from "../core/resources/breach.ts";
 import { graceRanOut } from "../core/stop/grace.ts";
 import type { Stop } from "../core/stop/stop.ts";
+import type { RunEnd, RunFacts } from "../core/store/journal.ts";
 import { execPrefix } from "../core/stream/request.ts";
-import type { Reason } from "../core/task/causes.ts";
 import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
 import type { Confinement, Guard } from "./limits/guard.ts";
 import type { Loss } from "./output/disk.ts";

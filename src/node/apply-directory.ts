@@ -21,7 +21,7 @@ import type { NodeConfig } from "../contract/config/config.ts";
 import { BlanketError, errnoOf } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 import type { Unapplied } from "../core/membership/member.ts";
-import { movingSchedules, scheduleSourceOf } from "../core/task-type/applied.ts";
+import { movingSchedules, scheduleSourceOf } from "../core/named/applied-type.ts";
 import { placedProblem } from "../core/task-type/task-type.ts";
 import { createPeriodic } from "../engine/base/lifecycle.ts";
 import { errorMessage } from "../engine/base/session.ts";

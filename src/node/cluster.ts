@@ -21,7 +21,7 @@ import { BlanketError } from "../core/errors.ts";
 import type { NodeAddresses } from "../core/gang/hosts.ts";
 import { hexOf } from "../core/ids.ts";
 import { limits } from "../core/limits.ts";
-import type { TableName } from "../core/stored-tables.ts";
+import type { TableName } from "../core/store/tables.ts";
 import type { Log } from "../ports/log.ts";
 import type { Store, StoreOperation } from "../ports/store.ts";
 import {

@@ -1,5 +1,5 @@
 import { hasNamedValue } from "../core/named/named.ts";
-import { traitsOf } from "../core/task/kind.ts";
+import { traitsOf } from "../core/record/kind.ts";
 import type { Store } from "../ports/store.ts";
 
 /**

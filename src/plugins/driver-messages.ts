@@ -1,6 +1,6 @@
 import { isTable } from "../core/input/is-table.ts";
-import type { RunEnd } from "../core/journal.ts";
 import { logStreams } from "../core/log/live.ts";
+import type { RunEnd } from "../core/store/journal.ts";
 import type { LogStream } from "../core/task/results.ts";
 import { shown, type Params } from "./session.ts";
 

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 
 import { parseTaskType, relaxTaskType } from "../contract/task-type/file.ts";
 import { limits } from "../core/limits.ts";
+import { isTypeName, typeNameAdvice } from "../core/spec/type-name.ts";
 import type { LoadedType } from "../core/task-type/type-entry.ts";
-import { isTypeName, typeNameAdvice } from "../core/task-type/type-name.ts";
 import type { Params } from "./session.ts";
 
 /** Validates a type from a driver's handshake like a file. Its driver defaults to that plug-in. */

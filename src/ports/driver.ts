@@ -1,8 +1,8 @@
 import type { JobStatus } from "../core/driver/job.ts";
 import type { DriverOptions } from "../core/driver/options.ts";
 import type { TaskId } from "../core/ids.ts";
-import type { JournalStarting, RunFacts } from "../core/journal.ts";
 import type { Resources } from "../core/resources/resources.ts";
+import type { JournalStarting, RunFacts } from "../core/store/journal.ts";
 import type { Runner, RunnerListener, RunRequest } from "./runner.ts";
 
 /** The differences between drivers that the engine must know. */

@@ -3,8 +3,8 @@ import type { LogHole } from "../core/log/hole.ts";
 import type { LogTail } from "../core/log/tail.ts";
 import type { HashedEntry, TreeEntry } from "../core/output/match-tree.ts";
 import type { UsagePoint } from "../core/resources/history.ts";
+import type { FileReference, Slice } from "../core/spec/file-reference.ts";
 import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
-import type { FileReference, Slice } from "../core/task/file-reference.ts";
 import type { ArchivePart, DirectoryEntry, LogStream } from "../core/task/results.ts";
 import type { LocalAccount } from "./accounts.ts";
 

@@ -1,8 +1,8 @@
 import type { RunControl } from "../core/driver/control.ts";
 import type { TaskId } from "../core/ids.ts";
-import type { RunEnd, RunFacts } from "../core/journal.ts";
 import type { Enforcement, RunLimits } from "../core/resources/enforcement.ts";
 import type { LiveUsage } from "../core/resources/usage.ts";
+import type { RunEnd, RunFacts } from "../core/store/journal.ts";
 import type { Link } from "../core/stream/frames.ts";
 import type { RunIo } from "../core/stream/request.ts";
 import type { LocalAccount } from "./accounts.ts";

@@ -1,4 +1,4 @@
-import type { StoreTables, TableName } from "../core/stored-tables.ts";
+import type { StoreTables, TableName } from "../core/store/tables.ts";
 
 /** One operation in a batch. */
 export type StoreOperation = {

@@ -1,4 +1,4 @@
-import type { AutoSlots } from "../core/health/status.ts";
+import type { AutoSlots } from "../core/membership/health.ts";
 import type { NodeView } from "../core/membership/node-view.ts";
 import type { AnnouncedEnforcement } from "../core/resources/enforcement.ts";
 

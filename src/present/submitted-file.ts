@@ -1,4 +1,4 @@
-import { submittedFilePath, submittedIncludesDirectory } from "../core/task-type/submitted-file.ts";
+import { submittedFilePath, submittedIncludesDirectory } from "../core/spec/submitted-file.ts";
 
 /** Where an included file goes in the task's directory. Undefined for any other upload. */
 export function includedPath(path: string): string | undefined {

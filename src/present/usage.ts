@@ -1,9 +1,9 @@
 import { bytesText } from "../core/bytes.ts";
 import { quantityText } from "../core/resources/resources.ts";
-import type { TaskGpuView, TaskUsageView, UsageView } from "../core/resources/usage-view.ts";
 import type { Usage } from "../core/resources/usage.ts";
 import { isFinal } from "../core/task/state.ts";
 import type { TaskView } from "../core/task/task-view.ts";
+import type { TaskGpuView, TaskUsageView, UsageView } from "../core/task/usage-view.ts";
 import { shortDuration } from "./times.ts";
 
 /** As in top(1), 100% is one core. */

@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import { limits } from "../../src/core/limits.ts";
-import type { TableName } from "../../src/core/stored-tables.ts";
+import type { TableName } from "../../src/core/store/tables.ts";
 import type { Store, StoreOperation, StoreRange, StoreRow } from "../../src/ports/store.ts";
 import { oneOfEach, storedTask, taskIdAt } from "../support/stored.ts";
 

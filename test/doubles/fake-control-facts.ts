@@ -1,8 +1,8 @@
 import type { EventPosition } from "../../src/core/events/position.ts";
+import type { Submission } from "../../src/core/spec/submission.ts";
 import type { TaskEdit } from "../../src/core/task/edit.ts";
 import type { TaskFilter, TaskPage } from "../../src/core/task/filter.ts";
 import type { TaskState } from "../../src/core/task/state.ts";
-import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { Control } from "../../src/ports/control/control.ts";
 import type { EventItem } from "../../src/ports/control/events.ts";

@@ -1,7 +1,7 @@
 import { extendedLease } from "../../src/contract/keeper/protocol.ts";
 import type { TaskId } from "../../src/core/ids.ts";
-import type { RunEnd, RunFacts } from "../../src/core/journal.ts";
 import type { LiveUsage } from "../../src/core/resources/usage.ts";
+import type { RunEnd, RunFacts } from "../../src/core/store/journal.ts";
 import { createStartQueue } from "../../src/keeper/start-queue.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import type { Runner, RunnerListener, RunRequest } from "../../src/ports/runner.ts";

@@ -1,5 +1,5 @@
 import type { JobStatus } from "../../src/core/driver/job.ts";
-import type { RunEnd } from "../../src/core/journal.ts";
+import type { RunEnd } from "../../src/core/store/journal.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import type { Driver, DriverListener, DriverRequest } from "../../src/ports/driver.ts";
 

@@ -9,9 +9,9 @@ import { assert, property, tuple, type Arbitrary } from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { applyDelta, deltaBetween } from "../../src/core/peer/delta-between.ts";
-import { epochOf } from "../../src/core/task/chain.ts";
-import { joinRecords } from "../../src/core/task/join.ts";
-import type { TaskRecord } from "../../src/core/task/record.ts";
+import { epochOf } from "../../src/core/record/chain.ts";
+import { joinRecords } from "../../src/core/record/join.ts";
+import type { TaskRecord } from "../../src/core/record/record.ts";
 import { anyLaterFields, anyRecord } from "../support/arbitraries.ts";
 import { contentOf } from "../support/values.ts";
 

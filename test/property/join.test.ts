@@ -9,10 +9,10 @@ import { describe, expect, it } from "vitest";
 
 import { compareData } from "../../src/core/compare.ts";
 import { recordDigest } from "../../src/core/reconcile/digest.ts";
-import { epochOf, lastSingleVoterEpoch, shortened } from "../../src/core/task/chain.ts";
-import { createRequestOf } from "../../src/core/task/create-request.ts";
-import { joinRecords } from "../../src/core/task/join.ts";
-import type { TaskRecord } from "../../src/core/task/record.ts";
+import { epochOf, lastSingleVoterEpoch, shortened } from "../../src/core/record/chain.ts";
+import { createRequestOf } from "../../src/core/record/create-request.ts";
+import { joinRecords } from "../../src/core/record/join.ts";
+import type { TaskRecord } from "../../src/core/record/record.ts";
 import { anyEpoch, anyRecord, anyShares, anyValue } from "../support/arbitraries.ts";
 
 /** Conflicts are rare in random records, so these properties get five times the usual runs. */

@@ -21,9 +21,9 @@ import {
 import { describe, expect, it } from "vitest";
 
 import type { NodeId, TaskId } from "../../src/core/ids.ts";
+import type { TaskRecord } from "../../src/core/record/record.ts";
 import type { OutcomeKind, Value } from "../../src/core/register/value.ts";
 import type { TaskFilter, TaskPage } from "../../src/core/task/filter.ts";
-import type { TaskRecord } from "../../src/core/task/record.ts";
 import { taskState, taskStates, type TaskState } from "../../src/core/task/state.ts";
 import { createListing } from "../../src/engine/query/listing.ts";
 import { createReplica } from "../../src/engine/replica/replica.ts";

@@ -7,8 +7,8 @@ import { matchesGlob } from "node:path";
 import { array, assert, constantFrom, nat, property, string, tuple } from "fast-check";
 import { expect, it } from "vitest";
 
-import { nameMatcher } from "../../src/core/output/glob.ts";
-import { outputPatternProblem } from "../../src/core/output/patterns.ts";
+import { nameMatcher } from "../../src/core/input/glob.ts";
+import { outputPatternProblem } from "../../src/core/input/output-patterns.ts";
 import { parseResult } from "../../src/core/output/result.ts";
 
 const joined = (minLength: number, ...pieces: string[]) =>

@@ -5,11 +5,11 @@ import { parseTaskType } from "../../src/contract/task-type/file.ts";
 import type { TaskId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
 import { namedSpec } from "../../src/core/named/named.ts";
+import { createWaiters, type Waiter } from "../../src/core/placement/pool-waiters.ts";
 import { emptyPool } from "../../src/core/pool/pool.ts";
-import { formatRate, parseRate } from "../../src/core/pool/rule.ts";
 import { grant, settle } from "../../src/core/pool/step.ts";
-import { createWaiters, type Waiter } from "../../src/core/pool/waiters.ts";
-import { specSizeBytes } from "../../src/core/task/spec.ts";
+import { formatRate, parseRate } from "../../src/core/spec/pool-rule.ts";
+import { specSizeBytes } from "../../src/core/spec/spec.ts";
 
 const rates = fc.record({
   count: fc.integer({ min: 1, max: limits.rateCountMax }),

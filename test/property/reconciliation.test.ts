@@ -31,8 +31,8 @@ import {
 } from "../../src/core/reconcile/comparison.ts";
 import { recordDigest, type Digest } from "../../src/core/reconcile/digest.ts";
 import { createDigestTrie, type DigestTrie } from "../../src/core/reconcile/trie.ts";
-import { joinRecords } from "../../src/core/task/join.ts";
-import type { TaskRecord } from "../../src/core/task/record.ts";
+import { joinRecords } from "../../src/core/record/join.ts";
+import type { TaskRecord } from "../../src/core/record/record.ts";
 import { anyLaterFields, anyShares } from "../support/arbitraries.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };

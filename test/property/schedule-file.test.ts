@@ -7,9 +7,9 @@ import { expect, test } from "vitest";
 
 import { loadTypeText, scheduleFile } from "../../src/config/task-type/schedule-file.ts";
 import { parseSchedule } from "../../src/contract/rest/schedule.ts";
+import { changedByAdoption } from "../../src/core/named/applied-type.ts";
 import { wrapperWarnings } from "../../src/core/schedule/cron-wrapper.ts";
 import { toDefinitionView } from "../../src/core/schedule/view.ts";
-import { changedByAdoption } from "../../src/core/task-type/applied.ts";
 import { withInterpreter } from "../../src/core/task-type/shebang.ts";
 import { renderTemplate } from "../../src/core/task-type/template.ts";
 

@@ -8,19 +8,19 @@ import { expect, test } from "vitest";
 import { createKeyFilter } from "../../src/cli/enter/detach-keys.ts";
 import { limits } from "../../src/core/limits.ts";
 import {
+  choosePorts,
+  fixedPorts,
+  portResources,
+  portsProblem,
+  portVariables,
+} from "../../src/core/resources/ports.ts";
+import {
   createFrameSplitter,
   decodeFrame,
   encodeFrame,
   type Frame,
   withLength,
 } from "../../src/core/stream/frames.ts";
-import {
-  choosePorts,
-  fixedPorts,
-  portResources,
-  portsProblem,
-  portVariables,
-} from "../../src/core/stream/ports.ts";
 
 const runs = {
   seed: Number(process.env["BLANKET_SEED"] ?? 41),

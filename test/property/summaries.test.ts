@@ -8,8 +8,8 @@ import { expect, it } from "vitest";
 
 import { BlanketError } from "../../src/core/errors.ts";
 import type { TaskId } from "../../src/core/ids.ts";
-import type { TableName } from "../../src/core/stored-tables.ts";
-import type { TaskRecord } from "../../src/core/task/record.ts";
+import type { TaskRecord } from "../../src/core/record/record.ts";
+import type { TableName } from "../../src/core/store/tables.ts";
 import { createSummaries } from "../../src/engine/replica/summaries/summaries.ts";
 import { summaryOf } from "../../src/engine/replica/summaries/summary.ts";
 import type { Store, StoreOperation } from "../../src/ports/store.ts";

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../src/core/ids.ts";
+import type { TaskRecord } from "../../src/core/record/record.ts";
 import { quorum } from "../../src/core/register/value.ts";
-import type { TaskRecord } from "../../src/core/task/record.ts";
 import { keySpaceId } from "../../src/engine/consensus/key-space.ts";
 import { sha256 } from "../../src/node/sha256.ts";
 import type { Timeline } from "../support/timeline.ts";

@@ -1,4 +1,4 @@
-import type { Submission } from "../../src/core/task/submission.ts";
+import type { Submission } from "../../src/core/spec/submission.ts";
 import type { Control } from "../../src/ports/control/control.ts";
 import type { Machine } from "./host/machine.ts";
 import { environmentOf } from "./host/program.ts";

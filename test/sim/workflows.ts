@@ -1,4 +1,4 @@
-import type { Condition } from "../../src/core/group/dependency.ts";
+import type { Condition } from "../../src/core/spec/dependency.ts";
 
 /** Every command that is asked for outputs writes this file. */
 export const output = { path: "out.txt", content: "a\nb\nc\n", lines: 3 } as const;

@@ -13,6 +13,8 @@ import {
 } from "fast-check";
 
 import type { NodeId, TaskId } from "../../src/core/ids.ts";
+import type { Epoch } from "../../src/core/record/chain.ts";
+import type { Decided, Started, TaskRecord } from "../../src/core/record/record.ts";
 import type {
   ClaimedValue,
   ClosedValue,
@@ -21,9 +23,7 @@ import type {
   Outcome,
   Value,
 } from "../../src/core/register/value.ts";
-import type { Epoch } from "../../src/core/task/chain.ts";
-import type { Decided, Started, TaskRecord } from "../../src/core/task/record.ts";
-import type { TaskSpec } from "../../src/core/task/spec.ts";
+import type { TaskSpec } from "../../src/core/spec/spec.ts";
 import { ada, ben, cyd, id, spec } from "./values.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../src/core/ids.ts";
-import type { NodeRetention } from "../../src/core/task/retention.ts";
-import type { Submission } from "../../src/core/task/submission.ts";
+import type { NodeRetention } from "../../src/core/spec/retention.ts";
+import type { Submission } from "../../src/core/spec/submission.ts";
 import { environmentOf } from "../sim/host/program.ts";
 import { startVirtualCluster } from "./virtual-cluster.ts";
 

@@ -1,4 +1,4 @@
-import type { Submission } from "../../src/core/task/submission.ts";
+import type { Submission } from "../../src/core/spec/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import { createQueueDriver } from "../doubles/queue-driver.ts";

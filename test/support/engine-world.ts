@@ -9,7 +9,7 @@ import { createTomlTypes } from "../../src/adapters/types-toml/types-toml.ts";
 import { timetable } from "../../src/calendar/calendar.ts";
 import { supportedFeatures } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
-import type { Submission } from "../../src/core/task/submission.ts";
+import type { Submission } from "../../src/core/spec/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { EngineOptions, EnginePorts } from "../../src/engine/base/ports.ts";
 import { createEngine, type Engine } from "../../src/engine/engine.ts";

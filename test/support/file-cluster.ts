@@ -1,9 +1,9 @@
-import { loginOf } from "../../src/core/access/rights.ts";
+import { loginOf } from "../../src/core/rights/rights.ts";
 import { scheduleDefaults } from "../../src/core/schedule/schedule.ts";
 import {
   submittedFilePath,
   submittedIncludesDirectory,
-} from "../../src/core/task-type/submitted-file.ts";
+} from "../../src/core/spec/submitted-file.ts";
 import { startGroupCluster } from "./group-cluster.ts";
 
 /** A virtual cluster with accounts, in which people submit `./flow.toml`. `boss` is an admin. */

@@ -1,11 +1,11 @@
 import { Readable } from "node:stream";
 
-import type { ArrayRequest } from "../../src/core/group/array.ts";
-import type { Condition } from "../../src/core/group/dependency.ts";
 import type { RetryOptions } from "../../src/core/group/view.ts";
+import type { ArrayRequest } from "../../src/core/spec/array.ts";
+import type { Condition } from "../../src/core/spec/dependency.ts";
+import type { Submission } from "../../src/core/spec/submission.ts";
 import type { TaskFilter } from "../../src/core/task/filter.ts";
 import { isFinal } from "../../src/core/task/state.ts";
-import type { Submission } from "../../src/core/task/submission.ts";
 import type { Control } from "../../src/ports/control/control.ts";
 import type { Machine } from "../sim/host/machine.ts";
 import { environmentOf } from "../sim/host/program.ts";

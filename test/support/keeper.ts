@@ -9,8 +9,8 @@ import {
   type KeeperRunnerOptions,
 } from "../../src/adapters/runner-keeper/runner-keeper.ts";
 import type { TaskId } from "../../src/core/ids.ts";
-import type { RunEnd, RunFacts } from "../../src/core/journal.ts";
 import { livePath, logName } from "../../src/core/log/live.ts";
+import type { RunEnd, RunFacts } from "../../src/core/store/journal.ts";
 import type { Runner, RunRequest } from "../../src/ports/runner.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { eventually } from "./eventually.ts";

@@ -4,7 +4,7 @@ import type { Delta } from "../../src/core/peer/delta.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
 import type { RpcResponse, RpcRequest } from "../../src/core/peer/rpc.ts";
 import type { Reply, Request } from "../../src/core/register/messages.ts";
-import type { Submission } from "../../src/core/task/submission.ts";
+import type { Submission } from "../../src/core/spec/submission.ts";
 import type { WorkerView } from "../../src/core/worker.ts";
 import { oneOfEach, taskIdAt } from "./stored.ts";
 import { ada, ballot, ben, claimed, contentOf, fresh, noon } from "./values.ts";

@@ -1,6 +1,6 @@
 import type { TaskId, WorkerId } from "../../src/core/ids.ts";
-import type { StoreTables } from "../../src/core/stored-tables.ts";
-import type { TaskRecord } from "../../src/core/task/record.ts";
+import type { TaskRecord } from "../../src/core/record/record.ts";
+import type { StoreTables } from "../../src/core/store/tables.ts";
 import { ada, ballot, claimed, closed, fresh, id, noon, open, spec } from "./values.ts";
 
 /** A task as it lies in the store; `number` tells tasks apart and orders them. */

@@ -7,7 +7,7 @@ import {
   type Content,
   type OpenValue,
 } from "../../src/core/register/value.ts";
-import { noRetry, type TaskSpec } from "../../src/core/task/spec.ts";
+import { noRetry, type TaskSpec } from "../../src/core/spec/spec.ts";
 
 /** Short names for the values that tests about registers are made of. */
 

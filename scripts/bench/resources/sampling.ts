@@ -4,8 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { historyPath } from "../../../src/adapters/files-disk/live-files.ts";
 import { appendUsage } from "../../../src/adapters/files-disk/usage-history.ts";
-import type { UsageHistoryView } from "../../../src/core/resources/usage-view.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
+import type { UsageHistoryView } from "../../../src/core/task/usage-view.ts";
 import { writeNvidiaSmi } from "../../../test/support/nvidia-smi.ts";
 import { inDirectory, withNode, type LiveNode } from "../bench-node.ts";
 import type { BenchContext, Figure, Row } from "../figure.ts";

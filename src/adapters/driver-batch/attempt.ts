@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 
 import type { JobStatus } from "../../core/driver/job.ts";
 import { isTaskId, type TaskId } from "../../core/ids.ts";
-import type { JournalStarting } from "../../core/journal.ts";
+import type { JournalStarting } from "../../core/store/journal.ts";
 import type { Dialect } from "./dialect.ts";
 import type { CopyLog } from "./masked-logs.ts";
 import type { Plan } from "./state-files.ts";

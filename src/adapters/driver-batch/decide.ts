@@ -1,6 +1,6 @@
-import type { RunEnd } from "../../core/journal.ts";
 import { neverStarted } from "../../core/register/commands.ts";
 import { killedExitCode } from "../../core/resources/breach.ts";
+import type { RunEnd } from "../../core/store/journal.ts";
 import type { ListedJob, Notices } from "./dialect.ts";
 import {
   type Jobs,

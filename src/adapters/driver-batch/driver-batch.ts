@@ -1,7 +1,7 @@
 import type { BatchConfig } from "../../core/driver/batch.ts";
 import { assert } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey, type JournalStarting } from "../../core/journal.ts";
+import { attemptKey, type JournalStarting } from "../../core/store/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type {
   Driver,

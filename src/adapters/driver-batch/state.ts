@@ -1,4 +1,4 @@
-import type { RunEnd } from "../../core/journal.ts";
+import type { RunEnd } from "../../core/store/journal.ts";
 import type { ListedJob } from "./dialect.ts";
 
 /** How the job's script says that it ended. */

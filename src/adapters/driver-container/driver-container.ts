@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 
 import type { TaskId } from "../../core/ids.ts";
-import type { RunEnd } from "../../core/journal.ts";
+import type { RunEnd } from "../../core/store/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Driver, DriverListener, DriverRequest } from "../../ports/driver.ts";
 import type { Log } from "../../ports/log.ts";

@@ -1,4 +1,3 @@
-import type { RunEnd } from "../../core/journal.ts";
 import {
   killedExitCode,
   outOfMemory,
@@ -6,6 +5,7 @@ import {
   survivedKills,
 } from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
+import type { RunEnd } from "../../core/store/journal.ts";
 
 /** The numbers that the entry script wrote, by `NAME` or `NAME KEY`. */
 export type Report = ReadonlyMap<string, number>;

@@ -1,7 +1,7 @@
 import type { JobStatus } from "../../core/driver/job.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { JournalStarting, RunEnd } from "../../core/journal.ts";
 import { toResourcesView } from "../../core/resources/resources.ts";
+import type { JournalStarting, RunEnd } from "../../core/store/journal.ts";
 import type { ReportOf } from "../../plugins/driver-messages.ts";
 import type { Params, Session } from "../../plugins/session.ts";
 import { printable } from "../../plugins/stderr.ts";

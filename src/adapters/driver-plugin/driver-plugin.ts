@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey, type JournalStarting } from "../../core/journal.ts";
 import { pluginProblem, type PluginConfig } from "../../core/plugin/plugin.ts";
+import { attemptKey, type JournalStarting } from "../../core/store/journal.ts";
 import { parseDriverHello, parseReport, type DriverHello } from "../../plugins/driver-messages.ts";
 import type { Plugin, PluginListener } from "../../plugins/supervisor.ts";
 import type { Clock } from "../../ports/clock.ts";

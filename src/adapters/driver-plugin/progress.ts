@@ -1,5 +1,5 @@
 import type { JobStatus } from "../../core/driver/job.ts";
-import { attemptKey, type RunEnd } from "../../core/journal.ts";
+import { attemptKey, type RunEnd } from "../../core/store/journal.ts";
 import type { Report } from "../../plugins/driver-messages.ts";
 import type { Session } from "../../plugins/session.ts";
 import { printable } from "../../plugins/stderr.ts";

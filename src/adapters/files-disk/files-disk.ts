@@ -5,7 +5,7 @@ import { localDirectoryId } from "../../config/directory-id.ts";
 import { limits } from "../../core/limits.ts";
 import { logName } from "../../core/log/live.ts";
 import { resultFileName } from "../../core/output/result.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";

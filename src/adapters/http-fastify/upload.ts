@@ -2,10 +2,10 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { parseJson } from "../../contract/rest/json-text.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { createUploadPaths, type UploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { noRoom } from "../../core/output/large-files.ts";
-import { executableType, type FileReference } from "../../core/task/file-reference.ts";
+import { createUploadPaths, type UploadPaths } from "../../core/output/upload-path.ts";
+import { executableType, type FileReference } from "../../core/spec/file-reference.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { ExpectedBlob } from "../../ports/files.ts";
 import { decodeBody } from "./body.ts";

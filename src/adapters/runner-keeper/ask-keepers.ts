@@ -1,6 +1,6 @@
 import type { RunName } from "../../contract/keeper/line-fields.ts";
-import type { RunFacts } from "../../core/journal.ts";
-import { attemptKey } from "../../core/journal.ts";
+import type { RunFacts } from "../../core/store/journal.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { RunnerListener } from "../../ports/runner.ts";
 import { acknowledge, inquire } from "./requests.ts";
 import type { RunnerState } from "./runner-state.ts";

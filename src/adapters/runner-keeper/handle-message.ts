@@ -1,5 +1,5 @@
 import type { KeeperNotice } from "../../contract/keeper/protocol.ts";
-import { attemptKey } from "../../core/journal.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { RunnerState } from "./runner-state.ts";
 import type { SaidLine } from "./session.ts";
 

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { RunFacts } from "../../core/journal.ts";
-import { attemptKey } from "../../core/journal.ts";
+import type { RunFacts } from "../../core/store/journal.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { RunnerListener, RunRequest } from "../../ports/runner.ts";
 import type { SaidLine } from "./session.ts";
 

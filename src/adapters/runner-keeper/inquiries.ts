@@ -1,7 +1,7 @@
 import type { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { RunFacts } from "../../core/journal.ts";
-import { attemptKey } from "../../core/journal.ts";
+import type { RunFacts } from "../../core/store/journal.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 
 /** Questions about attempts that have not been answered yet. */
 export interface Inquiries {

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { countOf, fieldsOf, LineFault, runNameOf } from "../../contract/keeper/line-fields.ts";
-import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 
 /** The keeper's usual directory. Further keepers use `keeper.2`, `keeper.3` and so on. */
 export const usualName = "keeper";

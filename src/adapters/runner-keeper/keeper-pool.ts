@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 
 import type { RunName } from "../../contract/keeper/line-fields.ts";
-import { attemptKey } from "../../core/journal.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { RunnerListener } from "../../ports/runner.ts";

@@ -1,6 +1,6 @@
 import type { RunName } from "../../contract/keeper/line-fields.ts";
-import { attemptKey } from "../../core/journal.ts";
 import type { LiveUsage } from "../../core/resources/usage.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 /** Requests for live usage that a keeper has not answered yet. */

@@ -2,10 +2,10 @@ import { uptime } from "node:os";
 
 import type { RunName } from "../../contract/keeper/line-fields.ts";
 import { extendedLease } from "../../contract/keeper/protocol.ts";
-import type { RunEnd, RunFacts } from "../../core/journal.ts";
-import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { LiveUsage } from "../../core/resources/usage.ts";
+import type { RunEnd, RunFacts } from "../../core/store/journal.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import { ensure, sayStart } from "./connect.ts";
 import { type HeldRun } from "./held-runs.ts";

@@ -1,4 +1,4 @@
-import type { TableName } from "../../core/stored-tables.ts";
+import type { TableName } from "../../core/store/tables.ts";
 import type { DatabaseOperation } from "../../ports/database.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";

@@ -1,4 +1,4 @@
-import type { TableName } from "../../core/stored-tables.ts";
+import type { TableName } from "../../core/store/tables.ts";
 import type { StoreRange } from "../../ports/store.ts";
 
 /**

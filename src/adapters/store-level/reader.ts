@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { TableName } from "../../core/stored-tables.ts";
+import type { TableName } from "../../core/store/tables.ts";
 import type { Database } from "../../ports/database.ts";
 import type { Store, StoreRange, StoreRow } from "../../ports/store.ts";
 import type { Availability } from "./availability.ts";

@@ -1,7 +1,7 @@
 import { decodeRecord, encodeRecord } from "../../contract/records/records.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isolatedSchema } from "../../core/membership/isolation.ts";
-import { shortChainsSchema } from "../../core/stored-tables.ts";
+import { shortChainsSchema } from "../../core/store/tables.ts";
 import type { Database } from "../../ports/database.ts";
 import { valueAt } from "./database.ts";
 import { seal, unseal } from "./envelope.ts";

@@ -1,5 +1,5 @@
 import { decodeRecord, encodeRecord } from "../../contract/records/records.ts";
-import type { StoreTables, TableName } from "../../core/stored-tables.ts";
+import type { StoreTables, TableName } from "../../core/store/tables.ts";
 import { seal, unseal } from "./envelope.ts";
 import { keyOf } from "./keys.ts";
 

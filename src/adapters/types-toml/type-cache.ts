@@ -2,7 +2,7 @@ import { loadTypeFile, unreadableType } from "../../config/task-type/load-type.t
 import { stampOf } from "../../config/task-type/read-type-file.ts";
 import { whyNotAType } from "../../config/task-type/type-format.ts";
 import { unappliedHooks } from "../../core/hook/hook.ts";
-import { unappliedSchedules } from "../../core/task-type/applied.ts";
+import { unappliedSchedules } from "../../core/named/applied-type.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Clock } from "../../ports/clock.ts";

@@ -2,8 +2,8 @@ import { join, resolve } from "node:path";
 
 import { loadType, unreadableType } from "../../config/task-type/load-type.ts";
 import { typeExtensions } from "../../config/task-type/type-file-name.ts";
+import { isTypeName, typeNameAdvice } from "../../core/spec/type-name.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Types } from "../../ports/types.ts";

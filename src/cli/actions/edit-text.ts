@@ -1,8 +1,8 @@
 import type { TaskChanges } from "../../client/edit.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { userFieldViewNames } from "../../core/spec/user-fields.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { userFieldViewNames } from "../../core/task/user-fields.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -12,12 +12,12 @@ import { makeEmptyDirectory, saveFile } from "../../client/files/save-archive.ts
 import { archiveNameOf, isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError } from "../../core/errors.ts";
 import { isTaskId } from "../../core/ids.ts";
+import { startingFiles } from "../../core/record/record.ts";
 import {
   importObstacle,
   unfinishedFormat,
   type ExportedTask,
 } from "../../core/task/exported-task.ts";
-import { startingFiles } from "../../core/task/record.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shortId } from "../present/short-id.ts";

@@ -7,7 +7,7 @@ import type { Client } from "../../client/client.ts";
 import { saveFile } from "../../client/files/save-archive.ts";
 import { isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError, errorKinds } from "../../core/errors.ts";
-import type { Definitions } from "../../core/task-type/applied.ts";
+import type { Definitions } from "../../core/named/applied-type.ts";
 import { say } from "../terminal/terminal.ts";
 
 export const definitionsFile = "definitions.json";

@@ -5,7 +5,7 @@ import type { Upload } from "../../client/blobs.ts";
 import type { Client } from "../../client/client.ts";
 import { isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { Definitions } from "../../core/task-type/applied.ts";
+import type { Definitions } from "../../core/named/applied-type.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
 import { type DefinitionCounts, definitionsFile } from "./export-definitions.ts";

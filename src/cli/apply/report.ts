@@ -1,4 +1,4 @@
-import type { AppliedType, RemovedType } from "../../core/task-type/applied.ts";
+import type { AppliedType, RemovedType } from "../../core/named/applied-type.ts";
 import { harmless } from "../../present/harmless.ts";
 
 /** One line for the type and one for each of its schedules. A dry run adds the diff. */

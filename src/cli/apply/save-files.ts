@@ -10,7 +10,7 @@ import { unpackEntries } from "../../archive/unpack.ts";
 import type { Client } from "../../client/client.ts";
 import { makeEmptyDirectory, removeDownload } from "../../client/files/save-archive.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
-import { type ScheduleFile, uploadsFolderOf } from "../../core/task-type/applied.ts";
+import { type ScheduleFile, uploadsFolderOf } from "../../core/named/applied-type.ts";
 
 type Result = "created" | "unchanged";
 

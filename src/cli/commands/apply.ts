@@ -6,7 +6,7 @@ import {
   prunedTypes,
   type RemovedType,
   scheduleSourceOf,
-} from "../../core/task-type/applied.ts";
+} from "../../core/named/applied-type.ts";
 import { asJson } from "../actions/submit.ts";
 import type { LocalType } from "../apply/read-types.ts";
 import { changeLines } from "../apply/report.ts";

@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { describeBadChannelName, isChannelName } from "../../core/notify/rule.ts";
 import type { ChannelTest } from "../../core/notify/view.ts";
+import { describeBadChannelName, isChannelName } from "../../core/spec/notify-rule.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";

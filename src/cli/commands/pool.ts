@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isPoolLimit, limitAdvice } from "../../core/pool/rule.ts";
 import type { PoolView } from "../../core/pool/view.ts";
+import { isPoolLimit, limitAdvice } from "../../core/spec/pool-rule.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";

@@ -1,5 +1,5 @@
 import type { Client } from "../../client/client.ts";
-import { isSubmittedType, submittedFilePath } from "../../core/task-type/submitted-file.ts";
+import { isSubmittedType, submittedFilePath } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { liveUsageOf } from "../../present/usage.ts";

@@ -1,5 +1,5 @@
 import { unappliedHooks } from "../../core/hook/hook.ts";
-import { unappliedSchedules } from "../../core/task-type/applied.ts";
+import { unappliedSchedules } from "../../core/named/applied-type.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import { stepNamesOf } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";

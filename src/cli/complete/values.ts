@@ -1,6 +1,6 @@
 import { scopes } from "../../core/access/scope.ts";
 import { eventNames } from "../../core/events/event.ts";
-import { notifyEvents } from "../../core/notify/rule.ts";
+import { notifyEvents } from "../../core/spec/notify-rule.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { workerChanges } from "../../core/worker.ts";

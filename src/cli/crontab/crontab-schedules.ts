@@ -1,11 +1,11 @@
 import type { CrontabEntry } from "../../calendar/crontab.ts";
 import type { NewSchedule, ScheduleTask } from "../../client/schedules.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { defaultEvents } from "../../core/notify/rule.ts";
 import { jobEnvironment } from "../../core/schedule/cron-wrapper.ts";
 import { originLabel, parseHours, sourceLabel } from "../../core/schedule/imported.ts";
 import { atBoot } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
+import { defaultEvents } from "../../core/spec/notify-rule.ts";
 
 export interface ImportOptions {
   readonly isDryRun?: boolean;

@@ -5,8 +5,8 @@ import { bytesText } from "../../core/bytes.ts";
 import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { withoutDefaultThreads } from "../../core/resources/cpu-variables.ts";
+import { callerText, callerVariable, softLimitsIn } from "../../core/task-type/caller-process.ts";
 import { interpreterOf } from "../../core/task-type/shebang.ts";
-import { callerText, callerVariable, softLimitsIn } from "../../core/task/caller-process.ts";
 import { commandText, withTypedCommand } from "../../present/task-name.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
@@ -44,7 +44,7 @@ export function assertHereWorks(): void {
 export async function sealedFields(cwd: string | undefined) {
   assertHereWorks();
   const { directoryId } = await import("../../config/directory-id.ts");
-  const { directoryIdVariable } = await import("../../core/task/local-directory.ts");
+  const { directoryIdVariable } = await import("../../core/placement/local-directory.ts");
   const id = cwd === undefined && { [directoryIdVariable]: await directoryId(".") };
   return { cwd: process.cwd(), sealedEnvironment: { ...environmentToSeal(), ...id } };
 }

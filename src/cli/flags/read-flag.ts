@@ -1,7 +1,7 @@
 import { splitCommas } from "../../contract/schema/text-checks.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { adviseOnState, statesNamed } from "../../core/input/state-words.ts";
+import { adviseOnState, statesNamed } from "../../core/task/state-words.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
 

@@ -6,7 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { readGpuMemory, readGpuModels } from "../../core/resources/gpu-options.ts";
 import { oomPolicies, type OomPolicy } from "../../core/resources/oom-policy.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import type { OnLost, RestFieldName } from "../../core/task/user-fields.ts";
+import type { OnLost, RestFieldName } from "../../core/spec/user-fields.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
 import { invalidFlag, readList, readWholeNumber, refuseFlags, usage } from "./read-flag.ts";
 import { readDurationFlag, resolveTimeFlag } from "./read-time.ts";

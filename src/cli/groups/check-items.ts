@@ -1,10 +1,10 @@
 import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { inputRulesOf } from "../../core/access/restriction.ts";
 import { isJsonArray } from "../../core/group/item-file.ts";
 import type { Heading, ItemTable } from "../../core/group/item-table.ts";
 import type { Items } from "../../core/group/items.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+import { inputRulesOf } from "../../core/rights/restriction.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { fit } from "../present/width.ts";

@@ -3,7 +3,7 @@ import { placeOf, type MemberSource } from "../../client/follow/members.ts";
 import { listedItems } from "../../client/follow/pack-items.ts";
 import { type Failure, type FailureSource, firstFailures } from "../../core/group/failures.ts";
 import { itemLabel } from "../../core/group/item-label.ts";
-import { itemCodes } from "../../core/pack/pack.ts";
+import { itemCodes } from "../../core/spec/pack.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";

@@ -1,9 +1,9 @@
 import type { NewArray, NewTask } from "../../client/submit.ts";
-import type { ItemFormat } from "../../core/group/array.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { nameFault, variableNameOf } from "../../core/group/item-table.ts";
 import { limits } from "../../core/limits.ts";
-import { isPackSize, packSizes } from "../../core/pack/pack.ts";
+import type { ItemFormat } from "../../core/spec/array.ts";
+import { isPackSize, packSizes } from "../../core/spec/pack.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { invalidFlag, readList, readWholeNumber, refuseFlags, usage } from "../flags/read-flag.ts";
 

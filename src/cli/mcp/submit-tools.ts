@@ -2,11 +2,11 @@ import { hash } from "node:crypto";
 
 import type { NewTask } from "../../client/submit.ts";
 import type { CallerView } from "../../core/access/caller.ts";
-import { inputRulesOf, isPassed } from "../../core/access/restriction.ts";
 import type { Hook } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
+import { inputRulesOf, isPassed } from "../../core/rights/restriction.ts";
+import type { RestFieldName } from "../../core/spec/user-fields.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
-import type { RestFieldName } from "../../core/task/user-fields.ts";
 import {
   type Call,
   compact,

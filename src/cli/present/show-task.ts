@@ -1,12 +1,12 @@
 import { limits } from "../../core/limits.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
-import type { UsageView } from "../../core/resources/usage-view.ts";
 import { shownVariables } from "../../core/schedule/cron-wrapper.ts";
 import { shownLabels } from "../../core/schedule/imported.ts";
+import { submittedFilePath } from "../../core/spec/submitted-file.ts";
 import type { OpenCommandsView } from "../../core/stream/commands.ts";
-import { submittedFilePath } from "../../core/task-type/submitted-file.ts";
 import { statedReason } from "../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
+import type { UsageView } from "../../core/task/usage-view.ts";
 import { commandLines } from "../../present/commands.ts";
 import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";

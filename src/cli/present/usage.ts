@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
-import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import type { UsageView } from "../../core/task/usage-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shortDuration } from "../../present/times.ts";
 import {

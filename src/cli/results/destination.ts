@@ -15,8 +15,8 @@ import {
 } from "../../client/files/download-record.ts";
 import { listTree, lookAt } from "../../client/files/local-tree.ts";
 import { errnoOf, orUndefined } from "../../core/errors.ts";
-import { partBytesMax } from "../../core/input/upload-path.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
+import { partBytesMax } from "../../core/output/upload-path.ts";
 
 export interface Destination {
   readonly directory: string;

@@ -3,7 +3,6 @@
 import type { Client } from "../../client/client.ts";
 import type { ListOutcome } from "../../client/submit-list.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { findDependency } from "../../core/group/dependency.ts";
 import {
   dependencyFields,
   dependencyRefused,
@@ -16,6 +15,7 @@ import {
 } from "../../core/input/task-list.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { findDependency } from "../../core/spec/dependency.ts";
 
 export interface Line {
   /** Such as `tasks.jsonl:4`. */

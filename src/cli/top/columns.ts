@@ -2,10 +2,10 @@ import { bytesText } from "../../core/bytes.ts";
 import type { StepView } from "../../core/group/view.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { quantityText } from "../../core/resources/resources.ts";
-import { totalGpuUse, type UsageView } from "../../core/resources/usage-view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { totalGpuUse, type UsageView } from "../../core/task/usage-view.ts";
 import { allSlots } from "../../present/node-limits.ts";
 import { age, ranFor, shortDuration } from "../../present/times.ts";
 import {

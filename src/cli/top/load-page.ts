@@ -1,13 +1,13 @@
 import type { Client } from "../../client/client.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { bytesText } from "../../core/bytes.ts";
-import { describeFence } from "../../core/health/status.ts";
 import { buildName } from "../../core/membership/build.ts";
+import { describeFence } from "../../core/membership/health.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
-import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import type { UsageView } from "../../core/task/usage-view.ts";
 import { driverProblems, driversText } from "../../present/drivers.ts";
 import { addedText } from "../../present/installation.ts";
 import { autoSlotsText, enforcementText } from "../../present/node-limits.ts";

@@ -1,9 +1,9 @@
 import type { CallerView } from "../../core/access/caller.ts";
 import type { StepView } from "../../core/group/view.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
-import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import type { UsageView } from "../../core/task/usage-view.ts";
 import { rowName } from "../ps/ps-table.ts";
 import type { Line } from "./styled.ts";
 

@@ -2,7 +2,7 @@ import { basename } from "node:path";
 
 import { typeNameOf } from "../../config/task-type/type-file-name.ts";
 import { limits } from "../../core/limits.ts";
-import { submittedTypeName } from "../../core/task-type/submitted-file.ts";
+import { submittedTypeName } from "../../core/spec/submitted-file.ts";
 import { shellWord } from "../../present/shell-word.ts";
 
 export function hasTypeExtension(word: string): boolean {

@@ -9,7 +9,7 @@ import type { UploadFile } from "../../client/multipart.ts";
 import { readUploads, splitUpload } from "../../client/uploads/upload-word.ts";
 import { whyNotAType } from "../../config/task-type/type-format.ts";
 import { undefinedIf } from "../../core/errors.ts";
-import { isSubmittedType, stemOf, isFilePart } from "../../core/task-type/submitted-file.ts";
+import { isSubmittedType, stemOf, isFilePart } from "../../core/spec/submitted-file.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { includedPath } from "../../present/submitted-file.ts";
 import { usage } from "../flags/read-flag.ts";

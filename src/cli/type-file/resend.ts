@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { posix } from "node:path";
 
 import { readUploads } from "../../client/uploads/upload-word.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shellWord } from "../../present/shell-word.ts";

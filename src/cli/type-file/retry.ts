@@ -4,7 +4,7 @@ import { readUploads } from "../../client/uploads/upload-word.ts";
 import type { TypeSource } from "../../config/task-type/type-source.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { undefinedIf } from "../../core/errors.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { firstNames } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";

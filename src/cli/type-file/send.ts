@@ -20,7 +20,7 @@ import {
   submittedFilePath,
   submittedIncludesDirectory,
   submittedTypeName,
-} from "../../core/task-type/submitted-file.ts";
+} from "../../core/spec/submitted-file.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shellWord } from "../../present/shell-word.ts";

@@ -3,8 +3,8 @@
 import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
-import { isTypeName } from "../../core/task-type/type-name.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
+import { isTypeName } from "../../core/spec/type-name.ts";
 import { isLocalFile } from "../present/missing-files.ts";
 import { hasTypeExtension, scriptAdvice } from "./names.ts";
 import type { Replacement, Target } from "./replace.ts";

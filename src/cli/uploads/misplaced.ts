@@ -7,8 +7,8 @@ import type { UploadFile } from "../../client/multipart.ts";
 import { readUploads, splitUpload } from "../../client/uploads/upload-word.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { isTable } from "../../core/input/is-table.ts";
-import { isFilePart } from "../../core/task-type/submitted-file.ts";
-import { pathBelow } from "../../core/task/spec.ts";
+import { pathBelow } from "../../core/spec/spec.ts";
+import { isFilePart } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { shellWord } from "../../present/shell-word.ts";
 

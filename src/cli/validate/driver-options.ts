@@ -1,5 +1,5 @@
-import { unknownOption } from "../../core/driver/check-choice.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
+import { unknownOption } from "../../core/spec/check-driver.ts";
 import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
 
 /** The parser accepts these, so that a type that is already stored stays valid. */

@@ -1,12 +1,12 @@
 // Finds the steps that use variables, results or files which will not reach them.
 
 import type { Client } from "../../client/client.ts";
-import { mayRunAfterFailure } from "../../core/group/dependency.ts";
 import { mayBeTable } from "../../core/group/item-file.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
-import { placeholdersIn } from "../../core/group/step-controls.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { assignedIn, createStepFinder, inputsIn } from "../../core/group/step-text.ts";
+import { mayRunAfterFailure } from "../../core/spec/dependency.ts";
+import { placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Step, TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
 
 /** A step among the others of its workflow. */

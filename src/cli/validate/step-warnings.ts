@@ -1,8 +1,8 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
-import { placeholdersIn } from "../../core/group/step-controls.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import { hidesShebang } from "../../core/task-type/shebang.ts";
+import { placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";

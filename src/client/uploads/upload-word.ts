@@ -3,7 +3,7 @@ import { posix, win32 } from "node:path";
 
 import { withSlashes } from "../../archive/local-name.ts";
 import { orUndefined } from "../../core/errors.ts";
-import { nameMatcher } from "../../core/output/glob.ts";
+import { nameMatcher } from "../../core/input/glob.ts";
 import { invalidFlag } from "../../present/invalid-flag.ts";
 import type { UploadFile } from "../multipart.ts";
 

@@ -2,8 +2,8 @@ import { glob, readdir, stat } from "node:fs/promises";
 import { join, posix, sep } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
+import { hasWildcard, splitInclude } from "../../core/input/glob.ts";
 import { limits } from "../../core/limits.ts";
-import { hasWildcard, splitInclude } from "../../core/output/glob.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 
 /** Maps a destination in the task's directory to its source file. */

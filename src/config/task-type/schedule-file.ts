@@ -4,19 +4,19 @@ import { sameData } from "../../core/compare.ts";
 import { crontabDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { runsAsUnderCron } from "../../core/schedule/cron-driver.ts";
-import { jobScript, startsWithWrapper, unwrapJob } from "../../core/schedule/cron-wrapper.ts";
-import { type DefinitionView, toDefinitionView } from "../../core/schedule/view.ts";
 import {
   type Definitions,
   isFromType,
   type ScheduleFile,
   scheduleSourceOf,
   uploadsFolderOf,
-} from "../../core/task-type/applied.ts";
+} from "../../core/named/applied-type.ts";
+import { runsAsUnderCron } from "../../core/schedule/cron-driver.ts";
+import { jobScript, startsWithWrapper, unwrapJob } from "../../core/schedule/cron-wrapper.ts";
+import { type DefinitionView, toDefinitionView } from "../../core/schedule/view.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { maskTypeDocument } from "../../core/task-type/mask.ts";
 import { evalCommand } from "../../core/task-type/shebang.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
 import { loadType } from "./load-type.ts";
 import { scheduleTable, type Table, typeText } from "./schedule-table.ts";

@@ -15,8 +15,8 @@ import {
   type WebhookChannel,
   webhookFormats,
 } from "../../core/notify/channel.ts";
-import { describeBadChannelName, isChannelName } from "../../core/notify/rule.ts";
-import { isTypeName } from "../../core/task-type/type-name.ts";
+import { describeBadChannelName, isChannelName } from "../../core/spec/notify-rule.ts";
+import { isTypeName } from "../../core/spec/type-name.ts";
 import { checked, described, type TableReader } from "./checked-table.ts";
 
 // The `[channels.NAME]` tables. No error quotes a URL, a secret or a password.

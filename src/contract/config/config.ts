@@ -9,7 +9,7 @@ import type { ChannelConfig } from "../../core/notify/channel.ts";
 import type { PluginConfig } from "../../core/plugin/plugin.ts";
 import type { EnforcementMode } from "../../core/resources/enforcement.ts";
 import type { ResourcesView } from "../../core/resources/resources.ts";
-import type { NodeRetention } from "../../core/task/retention.ts";
+import type { NodeRetention } from "../../core/spec/retention.ts";
 
 /** What a node is started with: flags over environment over file over defaults, merged. */
 export interface NodeConfig extends BatchConfigs {

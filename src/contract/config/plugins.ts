@@ -5,7 +5,7 @@ import { externalDriverName } from "../../core/driver/names.ts";
 import { parseDuration } from "../../core/duration.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { pluginDefaults, pluginKinds, type PluginConfig } from "../../core/plugin/plugin.ts";
-import { isTypeName } from "../../core/task-type/type-name.ts";
+import { isTypeName } from "../../core/spec/type-name.ts";
 import { checked, described, type TableReader } from "./checked-table.ts";
 
 // The `[plugins.NAME]` tables. No error quotes an option or a variable, which may be a password.

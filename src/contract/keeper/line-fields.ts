@@ -1,8 +1,8 @@
+import { taskCauses } from "../../core/causes.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { RunEnd } from "../../core/journal.ts";
 import { olderCause } from "../../core/older-data/reason-sentences.ts";
 import type { Usage } from "../../core/resources/usage.ts";
-import { taskCauses } from "../../core/task/causes.ts";
+import type { RunEnd } from "../../core/store/journal.ts";
 
 /**
  * A parsed JSON line. The field readers below are hand-written, because the keeper must stay small

@@ -1,5 +1,4 @@
 import type { RunControl } from "../../core/driver/control.ts";
-import type { RunEnd, RunFacts } from "../../core/journal.ts";
 import {
   type Enforcement,
   type EnforcementMode,
@@ -7,6 +6,7 @@ import {
   type RunLimits,
 } from "../../core/resources/enforcement.ts";
 import type { LiveUsage } from "../../core/resources/usage.ts";
+import type { RunEnd, RunFacts } from "../../core/store/journal.ts";
 import type { RunIo } from "../../core/stream/request.ts";
 import type { RunUser } from "./as-user.ts";
 import { argvOf, controlFieldOf, environmentOf, ioFieldOf, isText } from "./control-fields.ts";

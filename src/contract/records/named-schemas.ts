@@ -2,7 +2,7 @@ import Type, { type Static } from "typebox";
 
 import type { NamedValues } from "../../core/named/values.ts";
 import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
-import type { NamedHeader } from "../../core/task/spec.ts";
+import type { NamedHeader } from "../../core/spec/spec.ts";
 import { listOf } from "../schema/list-of.ts";
 import type { Agrees } from "../schema/type-equality.ts";
 import {

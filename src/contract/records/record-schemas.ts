@@ -1,7 +1,7 @@
 import Type, { type Static } from "typebox";
 
 import type { TaskId, WorkerId } from "../../core/ids.ts";
-import type { StoreTables, TableName } from "../../core/stored-tables.ts";
+import type { StoreTables, TableName } from "../../core/store/tables.ts";
 import type { Agrees } from "../schema/type-equality.ts";
 import { charge, sheet } from "./hours-schemas.ts";
 import { memberUpdate } from "./member-schemas.ts";

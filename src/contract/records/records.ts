@@ -1,7 +1,7 @@
 import { Compile } from "typebox/compile";
 
 import { assert } from "../../core/errors.ts";
-import type { StoreTables, TableName } from "../../core/stored-tables.ts";
+import type { StoreTables, TableName } from "../../core/store/tables.ts";
 import { pack, unpack } from "./message-pack.ts";
 import { recordSchemas, recordVersions } from "./record-schemas.ts";
 

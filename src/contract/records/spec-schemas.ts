@@ -1,7 +1,7 @@
 import Type from "typebox";
 
+import type { TaskCause } from "../../core/causes.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import type { TaskCause } from "../../core/task/causes.ts";
 
 // The parts of a task's spec, as stored and sent: do not rename their fields.
 

@@ -2,8 +2,8 @@ import Type from "typebox";
 
 import type { BackupEntry } from "../../core/backup/backup.ts";
 import { BlanketError } from "../../core/errors.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { unfinishedFormat } from "../../core/task/exported-task.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { named } from "../records/named-schemas.ts";
 import { accessToken } from "../records/token-schema.ts";
 import { lazyValidator } from "../schema/compiled-once.ts";

@@ -2,19 +2,19 @@ import { BlanketError } from "../../core/errors.ts";
 import { hasNul } from "../../core/file-name.ts";
 import { isTaskId } from "../../core/ids.ts";
 import { exceedsBytes } from "../../core/input/text.ts";
-import { partBytesMax } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
-import { describeBadPoolName, isPoolName } from "../../core/pool/rule.ts";
-import { isPoolOfFile } from "../../core/task-type/submitted-file.ts";
-import { withoutSummary } from "../../core/task/chain.ts";
+import { partBytesMax } from "../../core/output/upload-path.ts";
+import { withoutSummary } from "../../core/record/chain.ts";
+import { startingFiles } from "../../core/record/record.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import { describeBadPoolName, isPoolName } from "../../core/spec/pool-rule.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { isPoolOfFile } from "../../core/spec/submitted-file.ts";
 import {
   unfinishedFormat,
   type ImportedTaskBody,
   type ExportedTask,
 } from "../../core/task/exported-task.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import { startingFiles } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import { taskRecord } from "../records/task-schemas.ts";
 import { ImportBody } from "../routes/export-import.ts";
 import { lazyValidator } from "../schema/compiled-once.ts";

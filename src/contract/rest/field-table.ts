@@ -1,11 +1,11 @@
 import { Type } from "typebox";
 
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
+import { outputPatternProblem } from "../../core/input/output-patterns.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
-import { outputPatternProblem } from "../../core/output/patterns.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
-import type { RestFieldName } from "../../core/task/user-fields.ts";
+import type { RestFieldName } from "../../core/spec/user-fields.ts";
 import { Rfc3339 } from "../routes/shared.ts";
 import { notifySchema, readNotify } from "../schema/notify.ts";
 import { invalid } from "../schema/text-checks.ts";

@@ -1,14 +1,14 @@
 // The fields of a submission that make it a dependent or an array.
 
 import { didYouMean } from "../../core/did-you-mean.ts";
-import type { ArrayLimits, ArrayRequest, Axis, InlineItems } from "../../core/group/array.ts";
-import type { Condition, DependencyRequest } from "../../core/group/dependency.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { dependencyFields } from "../../core/input/task-list.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
-import { isPackSize, packSizes } from "../../core/pack/pack.ts";
+import type { ArrayLimits, ArrayRequest, Axis, InlineItems } from "../../core/spec/array.ts";
+import type { Condition, DependencyRequest } from "../../core/spec/dependency.ts";
+import { isPackSize, packSizes } from "../../core/spec/pack.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
 import { invalid } from "../schema/text-checks.ts";

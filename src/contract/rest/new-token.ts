@@ -5,7 +5,7 @@ import type { NewToken } from "../../core/access/new-token.ts";
 import { personLimits } from "../../core/access/person.ts";
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
-import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
+import { isTypeName, typeNameAdvice } from "../../core/spec/type-name.ts";
 import type { NewTokenBody } from "../routes/access.ts";
 import { invalid } from "../schema/text-checks.ts";
 

@@ -1,9 +1,9 @@
 import { Type } from "typebox";
 
-import { describeBadPoolName, isPoolName } from "../../core/pool/rule.ts";
 import { readGpuMemory, readGpuModels } from "../../core/resources/gpu-options.ts";
 import { oomPolicies } from "../../core/resources/oom-policy.ts";
 import { readResources, resourceNameProblem } from "../../core/resources/parse-resources.ts";
+import { describeBadPoolName, isPoolName } from "../../core/spec/pool-rule.ts";
 import { invalid } from "../schema/text-checks.ts";
 import { restField } from "./rest-field.ts";
 

@@ -1,6 +1,6 @@
 import { Type, type Static, type TSchema } from "typebox";
 
-import type { UserFieldName, UserFieldChanges } from "../../core/task/user-fields.ts";
+import type { UserFieldName, UserFieldChanges } from "../../core/spec/user-fields.ts";
 import { invalid } from "../schema/text-checks.ts";
 
 /**

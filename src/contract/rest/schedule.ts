@@ -25,8 +25,8 @@ import {
 } from "../../core/schedule/schedule.ts";
 import type { PreviewRequest, UpcomingRequest } from "../../core/schedule/upcoming.ts";
 import type { DefinitionView } from "../../core/schedule/view.ts";
-import type { FileAuthor } from "../../core/task/file-reference.ts";
-import type { Submission } from "../../core/task/submission.ts";
+import type { FileAuthor } from "../../core/spec/file-reference.ts";
+import type { Submission } from "../../core/spec/submission.ts";
 import type { previewSchedule, upcomingTicks } from "../routes/schedules/calendar.ts";
 import { type BackfillBody } from "../routes/schedules/schedules.ts";
 import { fileAuthor, ScheduleFields, SchedulePerson } from "../routes/schedules/schemas.ts";

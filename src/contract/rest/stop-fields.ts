@@ -2,7 +2,7 @@ import { Type } from "typebox";
 
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
-import { checkpointPathProblem } from "../../core/task/checkpoint-option.ts";
+import { checkpointPathProblem } from "../../core/spec/checkpoint-option.ts";
 import { invalid } from "../schema/text-checks.ts";
 
 /** The options that say how a task is stopped, and what it keeps for its next attempt. */

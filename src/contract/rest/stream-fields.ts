@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 
-import { portsProblem } from "../../core/stream/ports.ts";
+import { portsProblem } from "../../core/resources/ports.ts";
 import { invalid } from "../schema/text-checks.ts";
 
 function switchField<Name extends string>(field: Name, description: string) {

@@ -2,10 +2,10 @@ import type { Static } from "typebox";
 
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId, type TaskId } from "../../core/ids.ts";
-import { adviseOnState, statesNamed } from "../../core/input/state-words.ts";
 import { limits } from "../../core/limits.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import type { LabelFilter, TaskFilter, TaskPage } from "../../core/task/filter.ts";
+import { adviseOnState, statesNamed } from "../../core/task/state-words.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { listTasks } from "../routes/tasks.ts";
 import { splitCommas } from "../schema/text-checks.ts";

@@ -7,7 +7,7 @@ import {
   type UserFields,
   type UserFieldChanges,
   changeUserFields,
-} from "../../core/task/user-fields.ts";
+} from "../../core/spec/user-fields.ts";
 import { restFields } from "./field-table.ts";
 import { type RestField, refuse } from "./rest-field.ts";
 

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
-import { stepConditions } from "../../core/group/dependency.ts";
 import { limits } from "../../core/limits.ts";
+import { stepConditions } from "../../core/spec/dependency.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { Route } from "../rest/route.ts";
 import { IdParams, Rfc3339 } from "./shared.ts";

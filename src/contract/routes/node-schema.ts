@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
-import { fenceStates } from "../../core/health/status.ts";
 import { evidences } from "../../core/membership/evidence.ts";
+import { fenceStates } from "../../core/membership/health.ts";
 import { nodeStates } from "../../core/membership/node-view.ts";
 import { Disk } from "./operations.ts";
 import { Enforcement, Rfc3339, Unapplied } from "./shared.ts";

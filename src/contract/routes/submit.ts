@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
-import { stepConditions } from "../../core/group/dependency.ts";
 import { limits } from "../../core/limits.ts";
+import { stepConditions } from "../../core/spec/dependency.ts";
 import type { Route } from "../rest/route.ts";
 import { submitProperties } from "../rest/user-fields.ts";
 import { Uploads } from "./blobs.ts";

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 
-import type { Definitions } from "../../core/task-type/applied.ts";
+import type { Definitions } from "../../core/named/applied-type.ts";
 import type { Route } from "../rest/route.ts";
 import { Uploads } from "./blobs.ts";
 import { exportUpload } from "./export-import.ts";

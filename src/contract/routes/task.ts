@@ -1,8 +1,8 @@
 import { Type } from "typebox";
 
-import { type UserAction, userActions } from "../../core/access/actions.ts";
-import { deliveryStates } from "../../core/notify/receipt.ts";
-import { type TaskCause, taskCauses } from "../../core/task/causes.ts";
+import { type TaskCause, taskCauses } from "../../core/causes.ts";
+import { type UserAction, userActions } from "../../core/record/actions.ts";
+import { deliveryStates } from "../../core/record/receipt.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
 import { groupProperties } from "./group.ts";

@@ -9,7 +9,7 @@ import {
   isChannelName,
   notifyEvents,
   type NotifyRule,
-} from "../../core/notify/rule.ts";
+} from "../../core/spec/notify-rule.ts";
 import { listOf } from "./list-of.ts";
 
 const description = "Which events send a message, and to which channels.";

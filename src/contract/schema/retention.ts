@@ -2,7 +2,7 @@ import Type, { type Static } from "typebox";
 
 import { adviseOnDuration, formatDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
-import type { RetentionRule } from "../../core/task/retention.ts";
+import type { RetentionRule } from "../../core/spec/retention.ts";
 
 const duration = (description: string) =>
   Type.Optional(

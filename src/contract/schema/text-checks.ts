@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
+import { outputPatternProblem } from "../../core/input/output-patterns.ts";
 import { exceedsBytes } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
-import { outputPatternProblem } from "../../core/output/patterns.ts";
 
 const notInTag = /[\s,\p{Cc}]/u;
 

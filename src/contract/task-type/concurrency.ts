@@ -10,7 +10,7 @@ import {
   parseRate,
   type PoolRule,
   rateAdvice,
-} from "../../core/pool/rule.ts";
+} from "../../core/spec/pool-rule.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import { quoted } from "./messages.ts";
 

@@ -1,8 +1,8 @@
 import { Compile } from "typebox/compile";
 
 import { isTable } from "../../core/input/is-table.ts";
+import { checkCheckpointPaths } from "../../core/spec/checkpoint-option.ts";
 import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
-import { checkCheckpointPaths } from "../../core/task/checkpoint-option.ts";
 import { relax } from "../schema/relax.ts";
 import { firstProblems, schemaProblems } from "../schema/schema-problems.ts";
 import { readCleanup } from "./cleanup.ts";

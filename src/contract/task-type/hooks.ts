@@ -1,11 +1,11 @@
 import Type, { type Static } from "typebox";
 
-import { inputRulesOf, isPassed } from "../../core/access/restriction.ts";
 import { type Hook, schemes } from "../../core/hook/hook.ts";
 import { isPointer } from "../../core/hook/payload.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { limits } from "../../core/limits.ts";
 import { secretNameFault } from "../../core/named/secret.ts";
+import { inputRulesOf, isPassed } from "../../core/rights/restriction.ts";
 import { readEnvironment } from "../../core/task-type/environment.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 

@@ -1,7 +1,7 @@
 import { durationAdvice } from "../../core/duration.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { limits } from "../../core/limits.ts";
-import { limitAdvice, rateAdvice } from "../../core/pool/rule.ts";
+import { limitAdvice, rateAdvice } from "../../core/spec/pool-rule.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import type { KeyWords } from "../schema/schema-problems.ts";
 

@@ -2,12 +2,12 @@ import Type, { type Static } from "typebox";
 
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { scheduleSourceOf } from "../../core/named/applied-type.ts";
 import { oomPolicies } from "../../core/resources/oom-policy.ts";
 import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
-import { scheduleSourceOf } from "../../core/task-type/applied.ts";
+import { checkCheckpointPaths } from "../../core/spec/checkpoint-option.ts";
 import { checkSubmission } from "../../core/task-type/environment.ts";
 import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
-import { checkCheckpointPaths } from "../../core/task/checkpoint-option.ts";
 import { checkScheduleName, isScheduleName, parseSchedule } from "../rest/schedule.ts";
 import { fromNotifyTable, notifyTable } from "../schema/notify.ts";
 import { gpuKeys } from "./gpu-keys.ts";

@@ -1,7 +1,7 @@
 import Type, { type Static } from "typebox";
 
 import { limits } from "../../core/limits.ts";
-import { noRetry } from "../../core/task/spec.ts";
+import { noRetry } from "../../core/spec/spec.ts";
 import { notifyTable } from "../schema/notify.ts";
 import { resourcesSchema } from "../schema/resources.ts";
 import { retentionSchema } from "../schema/retention.ts";

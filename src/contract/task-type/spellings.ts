@@ -1,7 +1,7 @@
 // One setting can have different names as a flag, as a REST field and in the tables of a type file.
 // For an unknown key that is one of those names, the message gives the name that its table uses.
 
-import type { UserFieldName } from "../../core/task/user-fields.ts";
+import type { UserFieldName } from "../../core/spec/user-fields.ts";
 import { propertyOf, type SchemaNode } from "../schema/relax.ts";
 import { scheduleTables } from "./schedules.ts";
 import { type TaskTypeDocument, taskTypeSchema } from "./schema.ts";

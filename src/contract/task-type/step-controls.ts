@@ -1,5 +1,5 @@
-import { placeholdersIn, type StepControls } from "../../core/group/step-controls.ts";
 import { limits } from "../../core/limits.ts";
+import { placeholdersIn, type StepControls } from "../../core/task-type/step-controls.ts";
 import type { Variable } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import { isVariableName, nameAdvice } from "../../core/task-type/variable.ts";

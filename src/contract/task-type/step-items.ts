@@ -1,9 +1,9 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { Axis, InlineItems, StepItems } from "../../core/group/array.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
+import { outputPatternProblem } from "../../core/input/output-patterns.ts";
 import { limits } from "../../core/limits.ts";
-import { outputPatternProblem } from "../../core/output/patterns.ts";
-import { isPackSize, packSizes } from "../../core/pack/pack.ts";
+import type { Axis, InlineItems, StepItems } from "../../core/spec/array.ts";
+import { isPackSize, packSizes } from "../../core/spec/pack.ts";
 import type { Step } from "../../core/task-type/task-type.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
 import { quoted } from "./messages.ts";

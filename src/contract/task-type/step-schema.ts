@@ -2,10 +2,10 @@ import Type, { type Static } from "typebox";
 import { Compile } from "typebox/compile";
 
 import { durationAdvice } from "../../core/duration.ts";
-import { stepConditions } from "../../core/group/dependency.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
-import { packSizes } from "../../core/pack/pack.ts";
+import { stepConditions } from "../../core/spec/dependency.ts";
+import { packSizes } from "../../core/spec/pack.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import { relax } from "../schema/relax.ts";
 import { schemaProblems, type KeyWords } from "../schema/schema-problems.ts";

@@ -1,5 +1,5 @@
-import type { Uses } from "../../core/group/step-controls.ts";
-import { outputPatternProblem } from "../../core/output/patterns.ts";
+import { outputPatternProblem } from "../../core/input/output-patterns.ts";
+import type { Uses } from "../../core/task-type/step-controls.ts";
 import type { Variable } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import { quoted } from "./messages.ts";

@@ -2,12 +2,15 @@
 
 import { batchDriverNames } from "../../core/driver/choice.ts";
 import { ruleShortfall } from "../../core/gang/pool.ts";
-import { mayRunAfterFailure } from "../../core/group/dependency.ts";
 import { usedPaths } from "../../core/group/uses.ts";
 import { limits } from "../../core/limits.ts";
 import { packConflict } from "../../core/pack/refusals.ts";
 import { pickGpuOptions } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
+import { checkCheckpointPaths } from "../../core/spec/checkpoint-option.ts";
+import { mayRunAfterFailure } from "../../core/spec/dependency.ts";
+import { isTypeName, typeNameAdvice } from "../../core/spec/type-name.ts";
+import { changeUserFields, notForSensors } from "../../core/spec/user-fields.ts";
 import type {
   Step,
   StepOverrides,
@@ -18,9 +21,6 @@ import type {
 } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import type { Template } from "../../core/task-type/template.ts";
-import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
-import { checkCheckpointPaths } from "../../core/task/checkpoint-option.ts";
-import { changeUserFields, notForSensors } from "../../core/task/user-fields.ts";
 import { readCleanup } from "./cleanup.ts";
 import { readCommand } from "./command.ts";
 import { checkPer } from "./concurrency.ts";

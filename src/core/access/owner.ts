@@ -18,7 +18,7 @@ export function isLimited(limits: OwnerLimits | undefined): boolean {
   return (limits?.own ?? limits?.maxPriority) !== undefined;
 }
 
-/** What a caller may do, as its tasks and schedules store it. `rights.ts` has the rules. */
+/** What a caller may do, as its tasks and schedules store it. `core/rights/` has the rules. */
 export type Rights = {
   /** The id of the access token. Absent if the work goes back to a caller without one. */
   readonly token?: string;

@@ -1,7 +1,7 @@
 // Each person's tasks run as that person. @see docs/security.md#accounts
 
 import { accountsFeature } from "../features.ts";
-import { requiring, type TaskSpec } from "../task/spec.ts";
+import { requiring, type TaskSpec } from "../spec/spec.ts";
 import type { Person } from "./owner.ts";
 
 export function personOf({ account, asTaskUser }: Person): Person {

@@ -4,9 +4,9 @@ import type { TaskId } from "../ids.ts";
 import { describeTimeout, usableMs } from "../membership/temporary.ts";
 import type { GpuOptions } from "../resources/gpu-options.ts";
 import { countThatFit } from "../resources/room.ts";
-import { backoffMs } from "../retry.ts";
-import { isGangMember } from "../task/kinds.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import { isGangMember } from "../spec/kinds.ts";
+import type { TaskSpec } from "../spec/spec.ts";
+import { backoffMs } from "../task/retry.ts";
 import type { AllocationStatus, Offer } from "./allocation.ts";
 
 // Decides how many jobs an allocation should have (docs/batch-systems.md#borrowing-whole-nodes).

@@ -2,8 +2,8 @@
 
 import type { AccessToken } from "../access/access-token.ts";
 import type { Encrypted } from "../named/values.ts";
-import type { TaskRecord } from "../task/record.ts";
-import type { NamedHeader } from "../task/spec.ts";
+import type { TaskRecord } from "../record/record.ts";
+import type { NamedHeader } from "../spec/spec.ts";
 
 export const backupFormat = 1;
 export const hoursFormat = 1;

@@ -5,6 +5,8 @@ import { needsCleanup } from "../cleanup/order.ts";
 import type { Hash, NodeId } from "../ids.ts";
 import { runsPoolSuffix } from "../pool/membership.ts";
 import type { Pool } from "../pool/pool.ts";
+import { withoutHoldings } from "../record/holder.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { apply } from "../register/commands.ts";
 import {
   carried,
@@ -19,10 +21,8 @@ import { rfc3339 } from "../rfc3339.ts";
 import { type ChangeFacts, withSettings } from "../schedule/change.ts";
 import { pinnedNode } from "../schedule/runs.ts";
 import type { Schedule } from "../schedule/schedule.ts";
-import { withoutHoldings } from "../task/holder.ts";
+import { specHash, type TaskSpec } from "../spec/spec.ts";
 import { givenUp } from "../task/lost-owner.ts";
-import type { TaskRecord } from "../task/record.ts";
-import { specHash, type TaskSpec } from "../task/spec.ts";
 import type { TaskEntry } from "./backup.ts";
 
 export interface RestoreFacts {

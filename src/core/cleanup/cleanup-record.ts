@@ -1,18 +1,18 @@
-import { withRightsOf } from "../access/rights.ts";
 import { personImagesFeature, submittedFilesFeature } from "../features.ts";
 import { contextOf } from "../group/member-records.ts";
 import { type Hash, shortIdDigits, type TaskId, taskIdOf } from "../ids.ts";
 import { limits } from "../limits.ts";
-import { checkpointFiles } from "../output/checkpoint.ts";
+import { firstRecord, type TaskRecord } from "../record/record.ts";
 import type { CleanupOrder } from "../register/value.ts";
+import { withRightsOf } from "../rights/rights.ts";
+import { checkpointFiles } from "../spec/checkpoint.ts";
+import { runsPersonImage } from "../spec/kinds.ts";
+import { featuresOfFiles, noRetry, type TaskSpec, withRequirements } from "../spec/spec.ts";
+import { authorOf, isSubmittedType } from "../spec/submitted-file.ts";
+import { featuresOfFields, fieldsWhere, pickUserFields } from "../spec/user-fields.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { memberVariables } from "../task-type/run-variables.ts";
-import { authorOf, isSubmittedType } from "../task-type/submitted-file.ts";
-import { runsPersonImage } from "../task/kinds.ts";
-import { firstRecord, type TaskRecord } from "../task/record.ts";
-import { featuresOfFiles, noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
 import { outcomeState } from "../task/state.ts";
-import { featuresOfFields, fieldsWhere, pickUserFields } from "../task/user-fields.ts";
 
 /** Leaves room for the rest of the cleanup's name. */
 const nameCharactersMax = 20;

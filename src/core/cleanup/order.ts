@@ -1,7 +1,7 @@
 // When an attempt needs a cleanup. @see docs/protocol.md#cleanups
 
+import type { TaskRecord } from "../record/record.ts";
 import type { Outcome, Value, CleanupOrder } from "../register/value.ts";
-import type { TaskRecord } from "../task/record.ts";
 
 /** The cleanup of the last attempt. It stays in the value until the next claim or edit. */
 export function orderIn(value: Value): CleanupOrder | undefined {

@@ -1,7 +1,7 @@
 import type { NodeId } from "../ids.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { finalOutcome } from "../task/late-outcome.ts";
 import { currentPreemption } from "../task/preemption.ts";
-import type { TaskRecord } from "../task/record.ts";
 import { isFinal, taskState, type TaskState } from "../task/state.ts";
 import type { TaskEvent } from "./event.ts";
 

@@ -1,15 +1,15 @@
 // How one try of a gang follows from the states of its members. @see docs/protocol.md#gangs
 
+import { outcomeCause } from "../causes.ts";
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Outcome } from "../register/value.ts";
-import { commandAfter } from "../retry.ts";
-import { outcomeCause } from "../task/causes.ts";
+import type { GangTry, Placement } from "../spec/gang-try.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import { ownerAwayMs } from "../task/lost-owner.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import { commandAfter } from "../task/retry.ts";
 import type { Standing } from "./lineup.ts";
 import { type ClaimedSeat, holdersOf, type Seat } from "./seat.ts";
-import type { GangTry, Placement } from "./try.ts";
 
 export interface GangFacts {
   /** By rank. */

@@ -2,9 +2,9 @@
 
 import { BlanketError } from "../errors.ts";
 import type { TaskId } from "../ids.ts";
-import type { Decided } from "../task/record.ts";
-import { type TaskSpec, withRequirements } from "../task/spec.ts";
-import type { GangTry } from "./try.ts";
+import type { Decided } from "../record/record.ts";
+import type { GangTry } from "../spec/gang-try.ts";
+import { type TaskSpec, withRequirements } from "../spec/spec.ts";
 
 /** Makes a checked spec a gang of `size` members. @throws FIELD_INVALID */
 export function asGang(spec: TaskSpec, size: number): TaskSpec {

@@ -1,7 +1,7 @@
 import { BlanketError } from "../errors.ts";
 import type { Pool } from "../pool/pool.ts";
-import type { PoolRule } from "../pool/rule.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import type { PoolRule } from "../spec/pool-rule.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import { isGang } from "./gang.ts";
 
 type FindPool = (name: string) => Pool | undefined;

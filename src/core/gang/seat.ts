@@ -1,7 +1,7 @@
 import type { NodeId } from "../ids.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { carried, type Outcome } from "../register/value.ts";
 import { givenUpReason } from "../task/lost-owner.ts";
-import type { TaskRecord } from "../task/record.ts";
 
 /** What a node knows about the member of one rank. `attempt` is its latest one, or 0. */
 export type Seat =

@@ -1,11 +1,11 @@
 // How a group's progress follows from the ends of its members. @see docs/protocol.md#groups
 
-import { failuresAgainstLimit, withPackEnd } from "../pack/tally.ts";
-import type { Decided } from "../task/record.ts";
-import { mayRunAfterFailure } from "./dependency.ts";
+import type { Decided } from "../record/record.ts";
+import { mayRunAfterFailure } from "../spec/dependency.ts";
+import { type Active, type Progress, stepCodes, type Tally } from "../spec/progress.ts";
 import type { StateOf } from "./member-state.ts";
+import { failuresAgainstLimit, withPackEnd } from "./pack-tally.ts";
 import type { Plan, PlanStep } from "./plan.ts";
-import { type Active, type Progress, stepCodes, type Tally } from "./progress.ts";
 
 const { pending, running, succeeded, failed, excused, cancelled, stranded, unneeded } = stepCodes;
 

@@ -1,9 +1,9 @@
 // Steps that wait for a person. @see docs/workflows.md#approvals
 
 import { BlanketError } from "../errors.ts";
-import type { TaskRecord } from "../task/record.ts";
-import type { TaskSpec } from "../task/spec.ts";
-import { type Approval, type Progress, stepCodes } from "./progress.ts";
+import type { TaskRecord } from "../record/record.ts";
+import { type Approval, type Progress, stepCodes } from "../spec/progress.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 
 /** The questions of a run that wait for an answer, with the numbers of their steps. */
 export function openQuestions({ progress }: TaskSpec): readonly (Approval & { step: number })[] {

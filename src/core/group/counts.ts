@@ -1,13 +1,13 @@
+import type { TaskCause } from "../causes.ts";
 import { formatDuration } from "../duration.ts";
-import { countCodes, decodeCodes, failureCodes, itemCodes } from "../pack/pack.ts";
 import type { Outcome } from "../register/value.ts";
-import type { TaskCause } from "../task/causes.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import { countCodes, decodeCodes, failureCodes, itemCodes } from "../spec/pack.ts";
+import { type Progress, stepCodes } from "../spec/progress.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import { countEnds, isBad, isUnfinished } from "./advance.ts";
 import { describeAnswer } from "./approval.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan } from "./plan.ts";
-import { type Progress, stepCodes } from "./progress.ts";
 import type { GroupCounts, GroupView } from "./view.ts";
 
 const none = { succeeded: 0, failed: 0, cancelled: 0, skipped: 0, running: 0, waiting: 0 };

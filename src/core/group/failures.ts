@@ -1,7 +1,7 @@
 // The first failures of a group, as `show`, `--wait` and messages list them.
 
 import { compareData } from "../compare.ts";
-import { countCodes, decodeCodes, failureCodes } from "../pack/pack.ts";
+import { countCodes, decodeCodes, failureCodes } from "../spec/pack.ts";
 import { hasFailed, type TaskState } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
 import { itemLabel } from "./item-label.ts";

@@ -1,5 +1,5 @@
 import { limits } from "../limits.ts";
-import type { Axis, InlineItems, Range } from "./array.ts";
+import type { Axis, InlineItems, Range } from "../spec/array.ts";
 import { invalidArray } from "./item-text.ts";
 import type { Item, Items } from "./items.ts";
 import type { Plan, PlanStep } from "./plan.ts";

@@ -1,7 +1,7 @@
 import { orUndefined } from "../errors.ts";
 import { limits } from "../limits.ts";
 import { itemsWithUtf16Mark } from "../older-data/unmarked-utf16.ts";
-import type { ItemFormat } from "./array.ts";
+import type { ItemFormat } from "../spec/array.ts";
 import { numbered, plainItem } from "./inline-items.ts";
 import { readTable } from "./item-table.ts";
 import {

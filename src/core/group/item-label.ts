@@ -1,8 +1,8 @@
 // How people tell the members of an array apart. A table's item is only its first column.
 
+import type { Progress } from "../spec/progress.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { Items } from "./items.ts";
-import type { Progress } from "./progress.ts";
 
 /** Reading more rows would delay the first members. */
 const rowsComparedMax = 10_000;

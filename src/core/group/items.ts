@@ -1,5 +1,5 @@
+import type { FileReference } from "../spec/file-reference.ts";
 import type { Environment } from "../task-type/environment.ts";
-import type { FileReference } from "../task/file-reference.ts";
 
 /** The input of one member of an array. */
 export interface Item {

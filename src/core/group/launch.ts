@@ -2,11 +2,6 @@
 
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import { isGrowing } from "../pack/tally.ts";
-import { hasItemsLeft, hasTooManyFailures, isTornDown, verdictOn, withCode } from "./advance.ts";
-import type { Items } from "./items.ts";
-import type { StateOf } from "./member-state.ts";
-import type { Plan, PlanStep } from "./plan.ts";
 import {
   type Active,
   type GroupOutbox,
@@ -14,7 +9,12 @@ import {
   type Progress,
   stepCodes,
   type Tally,
-} from "./progress.ts";
+} from "../spec/progress.ts";
+import { hasItemsLeft, hasTooManyFailures, isTornDown, verdictOn, withCode } from "./advance.ts";
+import type { Items } from "./items.ts";
+import type { StateOf } from "./member-state.ts";
+import { isGrowing } from "./pack-tally.ts";
+import type { Plan, PlanStep } from "./plan.ts";
 
 /** The shortest queue of an array. It lasts while the next members are being created. */
 const windowMin = 64;

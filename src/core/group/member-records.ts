@@ -1,27 +1,27 @@
-import { withRightsOf } from "../access/rights.ts";
 import { sameData } from "../compare.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { assert } from "../errors.ts";
 import { packsFeature, preciseRetriesFeature } from "../features.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
 import { hasPinnedPlan } from "../older-data/unpinned-run.ts";
+import { firstRecord, type TaskRecord } from "../record/record.ts";
+import { withRightsOf } from "../rights/rights.ts";
 import { nodeTag, scheduleVariables } from "../schedule/runs.ts";
-import type { Environment } from "../task-type/environment.ts";
-import { isSubmittedType, isFilePart, submittedFilePath } from "../task-type/submitted-file.ts";
-import type { FileReference } from "../task/file-reference.ts";
-import { mayHaveUses } from "../task/kinds.ts";
-import { firstRecord, type TaskRecord } from "../task/record.ts";
+import type { FileReference } from "../spec/file-reference.ts";
+import { mayHaveUses } from "../spec/kinds.ts";
+import type { Launch, Membership } from "../spec/progress.ts";
 import {
   featuresOfFiles,
   type TaskSpec,
   withRequirements,
   noRetry,
   requiring,
-} from "../task/spec.ts";
+} from "../spec/spec.ts";
+import { isSubmittedType, isFilePart, submittedFilePath } from "../spec/submitted-file.ts";
+import type { Environment } from "../task-type/environment.ts";
+import { filled } from "../task-type/step-controls.ts";
 import type { Item, Items } from "./items.ts";
 import { isGroupFile, isPlanFile, isRunFile, type Plan, type PlanStep } from "./plan.ts";
-import type { Launch, Membership } from "./progress.ts";
-import { filled } from "./step-controls.ts";
 
 /**
  * The first records of the members in a group's outbox. Every node computes the same ones, because

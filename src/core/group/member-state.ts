@@ -1,5 +1,5 @@
-import type { LivePack, PackEnd } from "../pack/pack.ts";
-import type { Active } from "./progress.ts";
+import type { LivePack, PackEnd } from "../spec/pack.ts";
+import type { Active } from "../spec/progress.ts";
 
 export interface MemberEnd {
   readonly kind: "succeeded" | "failed" | "cancelled";

@@ -1,13 +1,13 @@
 import { BlanketError } from "../errors.ts";
+import type { ArrayLimits, ArraySpec, StepItems } from "../spec/array.ts";
+import type { StepCondition } from "../spec/dependency.ts";
+import { type FileReference, type ListedUpload, listedUploads } from "../spec/file-reference.ts";
+import { noRetry, type TaskSpec } from "../spec/spec.ts";
+import { isSubmittedType, isFilePart } from "../spec/submitted-file.ts";
+import { memberFields, pickUserFields } from "../spec/user-fields.ts";
 import type { Environment } from "../task-type/environment.ts";
-import { isSubmittedType, isFilePart } from "../task-type/submitted-file.ts";
-import { type FileReference, type ListedUpload, listedUploads } from "../task/file-reference.ts";
-import { noRetry, type TaskSpec } from "../task/spec.ts";
-import { memberFields, pickUserFields } from "../task/user-fields.ts";
-import type { ArrayLimits, ArraySpec, StepItems } from "./array.ts";
-import type { StepCondition } from "./dependency.ts";
+import type { StepControls } from "../task-type/step-controls.ts";
 import type { Renumbering } from "./moves.ts";
-import type { StepControls } from "./step-controls.ts";
 
 /** A step with its task type resolved. Steps refer to each other by their number in the plan. */
 export interface PlanStep extends ArrayLimits, StepControls {

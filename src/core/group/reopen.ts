@@ -1,8 +1,8 @@
 import { assert } from "../errors.ts";
+import { epochOf } from "../record/chain.ts";
+import { type TaskRecord, votersOf } from "../record/record.ts";
 import type { OpenValue } from "../register/value.ts";
-import { epochOf } from "../task/chain.ts";
-import { type TaskRecord, votersOf } from "../task/record.ts";
-import type { Dependency } from "./dependency.ts";
+import type { Dependency } from "../spec/dependency.ts";
 import { isGroup } from "./plan.ts";
 
 /**

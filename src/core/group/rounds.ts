@@ -1,9 +1,15 @@
 // What a retry of a group keeps, and what it runs again. @see docs/protocol.md#groups
 
 import { hasPinnedPlan } from "../older-data/unpinned-run.ts";
+import {
+  type InnerPath,
+  type Progress,
+  type Redone,
+  stepCodes,
+  type Tally,
+} from "../spec/progress.ts";
 import { type ItemChange, keptIndex, renumbered } from "./moves.ts";
 import type { Plan, PlanStep } from "./plan.ts";
-import { type InnerPath, type Progress, type Redone, stepCodes, type Tally } from "./progress.ts";
 import type { ItemNotes, StepRetryView } from "./view.ts";
 
 const { pending, succeeded, excused, unneeded } = stepCodes;

@@ -1,5 +1,5 @@
-import type { GroupStatus } from "../task/causes.ts";
-import type { Decided } from "../task/record.ts";
+import type { GroupStatus } from "../causes.ts";
+import type { Decided } from "../record/record.ts";
 import { describeQuestions } from "./approval.ts";
 import { describeCounts } from "./counts.ts";
 import type { GroupCounts } from "./view.ts";

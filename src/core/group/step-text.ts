@@ -1,10 +1,10 @@
 // What a step takes from elsewhere, as far as its text shows.
 
+import type { FileReference } from "../spec/file-reference.ts";
 import type { Environment } from "../task-type/environment.ts";
+import { filled } from "../task-type/step-controls.ts";
 import type { Step, TaskType } from "../task-type/task-type.ts";
-import type { FileReference } from "../task/file-reference.ts";
 import { variablePrefix } from "./plan.ts";
-import { filled } from "./step-controls.ts";
 import { stepsAbove } from "./step-order.ts";
 
 /** The commands, variables and conditions of a step. `target` is the type that it runs, if any. */

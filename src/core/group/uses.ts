@@ -3,8 +3,8 @@
 import { didYouMean } from "../did-you-mean.ts";
 import { BlanketError } from "../errors.ts";
 import { outputMatcher } from "../output/select.ts";
-import type { FileReference, Slice } from "../task/file-reference.ts";
-import { placeholdersIn, type Uses } from "./step-controls.ts";
+import type { FileReference, Slice } from "../spec/file-reference.ts";
+import { placeholdersIn, type Uses } from "../task-type/step-controls.ts";
 
 /** A single upload or included file, or an entry of a tree. */
 export interface RunFile {

@@ -1,9 +1,9 @@
 import type { Changer } from "../access/owner.ts";
-import type { PackSize } from "../pack/pack.ts";
-import type { GroupStatus } from "../task/causes.ts";
+import type { GroupStatus } from "../causes.ts";
+import type { Condition, StepCondition } from "../spec/dependency.ts";
+import type { PackSize } from "../spec/pack.ts";
 import type { TaskEdit } from "../task/edit.ts";
 import type { TaskState } from "../task/state.ts";
-import type { Condition, StepCondition } from "./dependency.ts";
 
 /** The members of an array or the steps of a workflow, by state. The rest add up to `total`. */
 export interface GroupCounts {

@@ -1,4 +1,4 @@
-import type { AutoSlots } from "./status.ts";
+import type { AutoSlots } from "../membership/health.ts";
 
 /** The state of the machine over the last few seconds. */
 export interface MachineLoad {

@@ -1,7 +1,7 @@
 import type { NodeId } from "../ids.ts";
+import type { TaskRecord } from "../record/record.ts";
 import type { Outcome, Value } from "../register/value.ts";
-import type { TaskRecord } from "../task/record.ts";
-import { isSensor } from "../task/spec.ts";
+import { isSensor } from "../spec/spec.ts";
 
 /** The end of one attempt. */
 export interface Verdict {

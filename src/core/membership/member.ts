@@ -1,12 +1,12 @@
 import type { AllocationStatus } from "../allocation/allocation.ts";
 import type { DriverOffer } from "../driver/offer.ts";
-import type { AutoSlots, Fence } from "../health/status.ts";
 import type { NodeId } from "../ids.ts";
 import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
 import type { GpuCards } from "../resources/gpus.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { Occupancy, Room } from "../resources/room.ts";
 import type { Build, Installation } from "./build.ts";
+import type { AutoSlots, Fence } from "./health.ts";
 
 /** The workers of one node that have the same tags. */
 export interface MemberGroup {

@@ -1,10 +1,10 @@
 import type { AllocationView } from "../allocation/allocation.ts";
 import type { DriverView } from "../driver/offer.ts";
-import type { AutoSlots, FenceView } from "../health/status.ts";
 import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
 import type { ResourcesView } from "../resources/resources.ts";
 import type { Build, Installation } from "./build.ts";
 import type { Evidence } from "./evidence.ts";
+import type { AutoSlots, FenceView } from "./health.ts";
 import type { Unapplied } from "./member.ts";
 import type { WakeView } from "./wake.ts";
 

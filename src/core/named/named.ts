@@ -5,12 +5,12 @@ import {
   sealedRunsFeature,
 } from "../features.ts";
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
+import { noType } from "../record/kind.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { isAlways } from "../schedule/schedule.ts";
-import { isSubmittedType } from "../task-type/submitted-file.ts";
-import { type FileReference, sealedEnvironmentOf } from "../task/file-reference.ts";
-import { noType } from "../task/kind.ts";
-import type { TaskRecord } from "../task/record.ts";
-import { type NamedHeader, noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
+import { type FileReference, sealedEnvironmentOf } from "../spec/file-reference.ts";
+import { type NamedHeader, noRetry, type TaskSpec, withRequirements } from "../spec/spec.ts";
+import { isSubmittedType } from "../spec/submitted-file.ts";
 import type { NamedKind, NamedValues } from "./values.ts";
 
 export function namedId(hash: Hash, kind: NamedKind, name: string): TaskId {

@@ -1,7 +1,7 @@
 import type { Isolation } from "../membership/isolation.ts";
 import type { Pool } from "../pool/pool.ts";
 import type { Schedule } from "../schedule/schedule.ts";
-import type { FileReference } from "../task/file-reference.ts";
+import type { FileReference } from "../spec/file-reference.ts";
 
 /** A value that only members of the cluster can read. */
 export type Encrypted = {

@@ -1,10 +1,10 @@
 // The messages about a schedule whose ticks do not start. They need no quorum, because its loss is
 // one of the causes. @see docs/protocol.md#notifications
 
+import { deliveryState, type Receipt, receiptOf } from "../record/receipt.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { cursorAheadMsMax } from "../schedule/step.ts";
 import type { Watch } from "../schedule/trouble.ts";
-import type { TaskRecord } from "../task/record.ts";
-import { deliveryState, type Receipt, receiptOf } from "./receipt.ts";
 
 /** The name of an alarm's receipt. Its event is `missed`, whose receipt counts revisions. */
 export const alarmReceipt = "stuck";

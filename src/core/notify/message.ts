@@ -1,16 +1,16 @@
 import { describeCounts, withoutCounts } from "../group/counts.ts";
 import type { Failure } from "../group/failures.ts";
 import { limits } from "../limits.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { importedCommand } from "../schedule/imported.ts";
 import type { SkippedTicks } from "../schedule/schedule.ts";
+import type { NotifyEvent } from "../spec/notify-rule.ts";
 import { maskCommand } from "../task-type/mask.ts";
 import { finishedAt } from "../task/leaves-at.ts";
-import type { TaskRecord } from "../task/record.ts";
 import { statedReason } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { Notice } from "./notices.ts";
-import type { NotifyEvent } from "./rule.ts";
 
 /** The body of a webhook. @see docs/notifications-reference.md#the-message */
 export interface Message {

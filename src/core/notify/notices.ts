@@ -7,18 +7,23 @@ import { isGroup } from "../group/plan.ts";
 import type { Hash, NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { valueIn } from "../named/named.ts";
+import { endedElsewhere } from "../record/imported.ts";
+import { deliveryState, type Receipt, receiptOf, recoveredBy } from "../record/receipt.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { carried, awaitsResume, type Value } from "../register/value.ts";
 import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";
 import type { Watch } from "../schedule/trouble.ts";
-import { endedElsewhere } from "../task/imported.ts";
+import {
+  type NotifyEvent,
+  notifyEvents,
+  type NotifyRule,
+  reportsApprovals,
+} from "../spec/notify-rule.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import { ownerAwayMs } from "../task/lost-owner.ts";
-import type { TaskRecord } from "../task/record.ts";
 import { isFinal, ownState, type TaskState } from "../task/state.ts";
 import { alarmNotices } from "./alarms.ts";
-import { deliveryState, type Receipt, receiptOf, recoveredBy } from "./receipt.ts";
 import { channelOf, predatesRecipient, recipientsOf } from "./recipients.ts";
-import { type NotifyEvent, notifyEvents, type NotifyRule, reportsApprovals } from "./rule.ts";
 
 /** One message about one record, for one recipient. */
 export interface Notice {

@@ -4,8 +4,8 @@
 
 import { shortIdDigits } from "../ids.ts";
 import { valueIn } from "../named/named.ts";
-import type { TaskRecord } from "../task/record.ts";
-import { deliveryState, type Receipt, receiptField, receiptsIn } from "./receipt.ts";
+import { deliveryState, type Receipt, receiptField, receiptsIn } from "../record/receipt.ts";
+import type { TaskRecord } from "../record/record.ts";
 
 /** No channel's name has a slash. */
 const ownerSuffix = "/owner";

@@ -1,7 +1,7 @@
 // Which of several failures in a row a channel hears of. The receipt of each failure carries the
 // count, so that it outlasts restarts and the deletion of earlier runs.
 
-import { deliveryState, type Receipt } from "./receipt.ts";
+import { deliveryState, type Receipt } from "../record/receipt.ts";
 
 /** What goes into the receipt of a failure or a recovery. */
 export type SeriesFacts = Pick<Receipt, "failures" | "toldAt" | "withheld">;

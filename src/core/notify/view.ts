@@ -1,8 +1,8 @@
 import type { Hash } from "../ids.ts";
+import { type DeliveryState, deliveryState } from "../record/receipt.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { rfc3339 } from "../rfc3339.ts";
-import type { TaskRecord } from "../task/record.ts";
 import { isOwed, type Notice, noticeId } from "./notices.ts";
-import { type DeliveryState, deliveryState } from "./receipt.ts";
 import { addressee, channelOf, isOwnerRecipient } from "./recipients.ts";
 
 /** A message and its delivery, as the REST API returns them. */

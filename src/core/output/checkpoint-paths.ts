@@ -1,13 +1,13 @@
 // What becomes of a task's `checkpointPaths` when an attempt ends.
 // @see docs/protocol.md#checkpoint-paths
 
+import { outcomeCause } from "../causes.ts";
 import { limits } from "../limits.ts";
+import type { TaskRecord } from "../record/record.ts";
 import type { Outcome } from "../register/value.ts";
 import { killedExitCode } from "../resources/breach.ts";
-import { outcomeCause } from "../task/causes.ts";
-import type { TaskRecord } from "../task/record.ts";
+import type { Checkpoint, SavedFiles, SavedTree } from "../spec/checkpoint.ts";
 import { impliedReason, outcomeState } from "../task/state.ts";
-import type { Checkpoint, SavedFiles, SavedTree } from "./checkpoint.ts";
 import type { SelectedEntry } from "./select.ts";
 
 /** Whether the end of the task's current attempt must wait for its checkpoint. */

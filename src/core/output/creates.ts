@@ -1,8 +1,8 @@
+import type { TaskRecord } from "../record/record.ts";
+import { isSensor } from "../spec/spec.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { runVariables } from "../task-type/run-variables.ts";
 import { readActions } from "../task-type/template-actions.ts";
-import type { TaskRecord } from "../task/record.ts";
-import { isSensor } from "../task/spec.ts";
 import { ownState } from "../task/state.ts";
 
 export type CreatedPath =

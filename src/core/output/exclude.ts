@@ -2,9 +2,9 @@
 // old. Python's `_exclude.py` has the same rules.
 
 import { bytesText } from "../bytes.ts";
-import { isReservedPath } from "../input/upload-path.ts";
+import { nameMatcher } from "../input/glob.ts";
 import { limits } from "../limits.ts";
-import { nameMatcher } from "./glob.ts";
+import { isReservedPath } from "./upload-path.ts";
 
 /** A directory with one of these files is a virtual environment, of Python or of conda. */
 export const environmentMarkers = ["pyvenv.cfg", "conda-meta/history"] as const;

@@ -2,7 +2,7 @@ import { bytesText } from "../bytes.ts";
 import { BlanketError } from "../errors.ts";
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import type { FileReference } from "../task/file-reference.ts";
+import type { FileReference } from "../spec/file-reference.ts";
 
 export type Blob = Pick<FileReference, "sha256" | "sizeBytes" | "slice">;
 

@@ -1,4 +1,4 @@
-import type { Slice } from "../task/file-reference.ts";
+import type { Slice } from "../spec/file-reference.ts";
 import { selectOutputs } from "./select.ts";
 
 /** An entry of a tar file, and the bytes that it takes there with its headers. */

@@ -1,8 +1,8 @@
+import type { TaskRecord } from "../record/record.ts";
 import type { Outcome } from "../register/value.ts";
-import type { FileReference } from "../task/file-reference.ts";
+import { checkpointFiles, keptCheckpointFiles } from "../spec/checkpoint.ts";
+import type { FileReference } from "../spec/file-reference.ts";
 import { finalOutcome } from "../task/late-outcome.ts";
-import type { TaskRecord } from "../task/record.ts";
-import { checkpointFiles, keptCheckpointFiles } from "./checkpoint.ts";
 
 /** The packed outputs of a task that has ended, including those of a late outcome. */
 export function outputsOf(record: TaskRecord): Outcome["outputs"] {

@@ -1,12 +1,12 @@
+import { causeOf } from "../causes.ts";
 import { parseTime } from "../parse-time.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import type { Environment } from "../task-type/environment.ts";
-import { causeOf } from "../task/causes.ts";
+import { stateOfCode } from "../task/item-states.ts";
 import type { LogStream } from "../task/results.ts";
 import { impliedReason, isFinal, type TaskState } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { ItemRun, ReportedItem } from "./report.ts";
-import { stateOfCode } from "./states.ts";
 
 /** A part of an item's log. A `cut` stands for bytes that are missing. */
 export type LogPiece = { readonly stream: LogStream } & (

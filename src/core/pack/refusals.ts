@@ -1,8 +1,8 @@
 import { keeperDriverName } from "../driver/names.ts";
 import { BlanketError } from "../errors.ts";
 import { type Plan, type PlanStep, isPack } from "../group/plan.ts";
-import type { TaskRecord } from "../task/record.ts";
-import { isSensor, type TaskSpec } from "../task/spec.ts";
+import type { TaskRecord } from "../record/record.ts";
+import { isSensor, type TaskSpec } from "../spec/spec.ts";
 
 /** @throws FIELD_INVALID if a packed array of the plan uses something that works only by task */
 export function assertPackable(plan: Plan): void {

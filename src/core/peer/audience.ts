@@ -1,7 +1,7 @@
 import type { NodeId } from "../ids.ts";
-import { recordKindOf } from "../task/kind.ts";
-import { type TaskRecord, votersOf } from "../task/record.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import { recordKindOf } from "../record/kind.ts";
+import { type TaskRecord, votersOf } from "../record/record.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 
 /**
  * Whether only the nodes that handle this task act on its changes. Any node may act on the other

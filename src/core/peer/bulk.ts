@@ -1,5 +1,5 @@
-import type { CallerLimits } from "../access/rights.ts";
 import { isTaskId, type TaskId } from "../ids.ts";
+import type { CallerLimits } from "../rights/rights.ts";
 import { type StreamRequest, streamVerbs } from "../stream/request.ts";
 import type { ArchivePart, ByteRange, ItemPart, LogStream } from "../task/results.ts";
 

@@ -1,7 +1,7 @@
 import { sameData } from "../compare.ts";
-import { epochOf } from "../task/chain.ts";
-import { extensionFields } from "../task/extension-fields.ts";
-import type { TaskRecord } from "../task/record.ts";
+import { epochOf } from "../record/chain.ts";
+import { extensionFields } from "../record/extension-fields.ts";
+import type { TaskRecord } from "../record/record.ts";
 import type { Delta } from "./delta.ts";
 
 /** An incremental update, for nodes that already have the task's record. */

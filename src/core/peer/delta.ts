@@ -1,8 +1,8 @@
 import type { TaskId } from "../ids.ts";
-import type { LivePack } from "../pack/pack.ts";
+import type { Chain } from "../record/chain.ts";
+import type { Started, TaskRecord } from "../record/record.ts";
 import type { Outcome, Value } from "../register/value.ts";
-import type { Chain } from "../task/chain.ts";
-import type { Started, TaskRecord } from "../task/record.ts";
+import type { LivePack } from "../spec/pack.ts";
 
 /**
  * An update to one task, broadcast by a node that has it on disk. Receivers join it with their own

@@ -1,7 +1,7 @@
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
-import { recordKindOf } from "../task/kind.ts";
-import type { TaskRecord } from "../task/record.ts";
+import { recordKindOf } from "../record/kind.ts";
+import type { TaskRecord } from "../record/record.ts";
 
 /** Present in a node's status only if some record is large. */
 export interface RecordWarnings {

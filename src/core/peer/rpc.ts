@@ -9,17 +9,17 @@ import type { LogHole } from "../log/hole.ts";
 import type { LogTail } from "../log/tail.ts";
 import type { EvacuationProgress } from "../membership/removal.ts";
 import type { ChannelTest } from "../notify/view.ts";
+import type { TaskRecord } from "../record/record.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
-import type { RunUsage, TaskGpuView } from "../resources/usage-view.ts";
+import type { FileReference } from "../spec/file-reference.ts";
+import type { TaskSpec } from "../spec/spec.ts";
+import type { CheckContext, PlainSubmission } from "../spec/submission.ts";
 import type { OpenCommand } from "../stream/commands.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
-import type { FileReference } from "../task/file-reference.ts";
-import type { TaskRecord } from "../task/record.ts";
 import type { ArchivePart } from "../task/results.ts";
 import type { DirectoryEntry, LogStream } from "../task/results.ts";
-import type { TaskSpec } from "../task/spec.ts";
-import type { CheckContext, PlainSubmission } from "../task/submission.ts";
+import type { RunUsage, TaskGpuView } from "../task/usage-view.ts";
 import type { WorkerView } from "../worker.ts";
 
 /** A running attempt for which its owner requests a lease from a voter. */

@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
-import { endedAttemptsOf, holdersOf, holdingsOf, tailHoldersOf } from "../task/holder.ts";
-import type { TaskRecord } from "../task/record.ts";
+import { endedAttemptsOf, holdersOf, holdingsOf, tailHoldersOf } from "../record/holder.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { ownState } from "../task/state.ts";
 
 /** The cluster as one holder of a task's files sees it. */

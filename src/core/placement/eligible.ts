@@ -3,7 +3,7 @@ import { keeperDriverName } from "../driver/names.ts";
 import { type Requirements, userTags } from "../features.ts";
 import { type GpuOptions, pickGpuOptions } from "../resources/gpu-options.ts";
 import { amountOf, inOrder, type Resources } from "../resources/resources.ts";
-import { isSubmittedType } from "../task-type/submitted-file.ts";
+import { isSubmittedType } from "../spec/submitted-file.ts";
 
 /** The requirements that a worker must meet to run a task. */
 export type Needs = Pick<Requirements, "requires"> &

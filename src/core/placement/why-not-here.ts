@@ -1,6 +1,6 @@
 import { fitOf } from "../resources/room.ts";
 import { whyTooLargeHere } from "../resources/why-no-room.ts";
-import { isSubmittedType, fileRequirements } from "../task-type/submitted-file.ts";
+import { isSubmittedType, fileRequirements } from "../spec/submitted-file.ts";
 import { isOpenTo, missingTags, type Needs } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem } from "./why-no-driver.ts";
 import {

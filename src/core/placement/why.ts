@@ -1,3 +1,4 @@
+import type { TaskCause } from "../causes.ts";
 import { sameData } from "../compare.ts";
 import { installAdvice, isOwnContainer } from "../driver/accounts.ts";
 import type { WorkerKind } from "../driver/offer.ts";
@@ -6,8 +7,7 @@ import { amountOf, gpuCountOf } from "../resources/resources.ts";
 import { fitOf, holdFor, namesWith, type Room, totalOf } from "../resources/room.ts";
 import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
-import { isSubmittedType, fileRequirements } from "../task-type/submitted-file.ts";
-import type { TaskCause } from "../task/causes.ts";
+import { isSubmittedType, fileRequirements } from "../spec/submitted-file.ts";
 import { isOpenTo, missingTags, needsGpus, type Needs, type SlotKind, suits } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem, describeJobsInUse } from "./why-no-driver.ts";
 

@@ -5,13 +5,13 @@ import { BlanketError } from "../errors.ts";
 import { isGroup } from "../group/plan.ts";
 import type { Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
+import type { PoolRule } from "../spec/pool-rule.ts";
+import { type TaskSpec, withRequirements } from "../spec/spec.ts";
+import { typeKeyOf } from "../spec/submitted-file.ts";
 import { runVariables } from "../task-type/run-variables.ts";
-import { typeKeyOf } from "../task-type/submitted-file.ts";
 import type { TaskType } from "../task-type/task-type.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
-import { type TaskSpec, withRequirements } from "../task/spec.ts";
 import type { Pool } from "./pool.ts";
-import type { PoolRule } from "./rule.ts";
 
 export function validTypes(entries: readonly TypeEntry[]): readonly TaskType[] {
   return entries.flatMap(({ type }) => type ?? []);

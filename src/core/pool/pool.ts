@@ -2,8 +2,8 @@
 
 import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import type { TaskRecord } from "../task/record.ts";
-import type { PoolRule } from "./rule.ts";
+import type { TaskRecord } from "../record/record.ts";
+import type { PoolRule } from "../spec/pool-rule.ts";
 
 /**
  * Allows one attempt of one revision of a task to be claimed, on any node. It is a tuple because

@@ -2,10 +2,10 @@
 
 import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { carried, type MovedValue, type Value } from "../register/value.ts";
-import type { TaskRecord } from "../task/record.ts";
+import type { PoolRule } from "../spec/pool-rule.ts";
 import { addPermit, type Permit, type Pool, shortageOf, type Starts, sumUp } from "./pool.ts";
-import type { PoolRule } from "./rule.ts";
 
 /**
  * What a task's record says about its permit. The record may be outdated, so only `spent` and

@@ -1,7 +1,7 @@
 import { formatDuration } from "../duration.ts";
+import { formatRate, type PoolRule } from "../spec/pool-rule.ts";
 import type { TaskState } from "../task/state.ts";
 import type { Shortage } from "./pool.ts";
-import { formatRate, type PoolRule } from "./rule.ts";
 
 /** A task that holds a permit or waits for one. */
 export interface PoolTaskView {

@@ -1,6 +1,6 @@
-import { epochOf } from "../task/chain.ts";
-import { extensionFields } from "../task/extension-fields.ts";
-import type { TaskRecord } from "../task/record.ts";
+import { epochOf } from "../record/chain.ts";
+import { extensionFields } from "../record/extension-fields.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { murmur3 } from "./murmur.ts";
 
 /** A 64-bit hash of a task record, as two signed 32-bit integers. */

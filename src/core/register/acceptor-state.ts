@@ -1,5 +1,5 @@
 import type { NodeId, TaskId } from "../ids.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import type { Ballot, Value } from "./value.ts";
 
 /** An acceptor's state for one register and epoch. Synced before any reply that depends on it. */

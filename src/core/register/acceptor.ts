@@ -1,7 +1,7 @@
 import { sameData } from "../compare.ts";
 import { assert } from "../errors.ts";
 import type { NodeId, TaskId } from "../ids.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import type { RegisterState } from "./acceptor-state.ts";
 import type {
   AcceptRequest,

@@ -1,5 +1,5 @@
 import type { NodeId, TaskId } from "../ids.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import type { Command } from "./commands.ts";
 import type { Accepted, AcceptRequest, Nack, PrepareRequest, Promised, Reply } from "./messages.ts";
 import type { Ballot, Content, Value } from "./value.ts";

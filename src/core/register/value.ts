@@ -1,9 +1,9 @@
+import type { TaskCause } from "../causes.ts";
 import type { NodeId } from "../ids.ts";
-import type { Checkpoint } from "../output/checkpoint.ts";
-import type { PackEnd } from "../pack/pack.ts";
 import type { Usage } from "../resources/usage.ts";
-import type { TaskCause } from "../task/causes.ts";
-import type { TaskSpec } from "../task/spec.ts";
+import type { Checkpoint } from "../spec/checkpoint.ts";
+import type { PackEnd } from "../spec/pack.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 
 /** A proposal number: (round, node, boot), compared in that order (CASPaxos, Rystsov 2018). */
 export interface Ballot {

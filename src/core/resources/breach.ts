@@ -1,7 +1,7 @@
 // The reasons of a task that has reached a limit, whoever enforced it.
 
 import { bytesText } from "../bytes.ts";
-import type { Reason } from "../task/causes.ts";
+import type { Reason } from "../causes.ts";
 
 export function outOfMemory(limitBytes: number): Reason {
   const text = `Killed: out of memory (limit ${bytesText(limitBytes)}).`;

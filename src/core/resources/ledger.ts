@@ -1,7 +1,7 @@
-import { isPortResource, portResources } from "../stream/ports.ts";
 import type { RunLimits } from "./enforcement.ts";
 import type { Demand, GpuCards, GpusFree } from "./gpus.ts";
 import type { OomPolicy } from "./oom-policy.ts";
+import { isPortResource, portResources } from "./ports.ts";
 import { amountOf, gpuShareKey, gpuShareOf, type Resources, wholeGpu } from "./resources.ts";
 import { type Capacity, isReserved, type Occupancy, placeOnGpus, type Room } from "./room.ts";
 

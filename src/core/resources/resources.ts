@@ -1,5 +1,5 @@
 import { bytesText } from "../bytes.ts";
-import { isPortResource } from "../stream/ports.ts";
+import { isPortResource } from "./ports.ts";
 
 /**
  * Amounts by name, in whole numbers: `cpus` in millicores, `memory` in bytes, and `gpus`, `pids`

@@ -1,6 +1,5 @@
 import type { WorkerKind } from "../driver/offer.ts";
 import type { TaskId } from "../ids.ts";
-import { isPortResource } from "../stream/ports.ts";
 import type { GpuMask } from "./gpu-mask.ts";
 import { type GpuOptions, pickGpuOptions } from "./gpu-options.ts";
 import {
@@ -14,6 +13,7 @@ import {
   isAvailable,
   matchesCard,
 } from "./gpus.ts";
+import { isPortResource } from "./ports.ts";
 import {
   amountOf,
   gpuShareKey,

@@ -3,8 +3,6 @@
 import { withChanger } from "../access/caller.ts";
 import type { Rights, Person } from "../access/owner.ts";
 import { personOf } from "../access/person.ts";
-import { notTheirs } from "../access/privacy.ts";
-import { narrowed } from "../access/rights.ts";
 import type { Scope } from "../access/scope.ts";
 import { canonicalBytes } from "../canonical.ts";
 import { sameData } from "../compare.ts";
@@ -12,7 +10,9 @@ import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import { scheduleOwner } from "../older-data/schedule-creator.ts";
 import { rfc3339 } from "../rfc3339.ts";
-import type { Submission } from "../task/submission.ts";
+import { notTheirs } from "../rights/privacy.ts";
+import { narrowed } from "../rights/rights.ts";
+import type { Submission } from "../spec/submission.ts";
 import { withoutDelays } from "./always.ts";
 import {
   hasTicks,

@@ -1,10 +1,10 @@
 import { canonicalText } from "../canonical.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
+import { firstRecord, type TaskRecord } from "../record/record.ts";
 import type { Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
-import { undated } from "../task/file-reference.ts";
-import { firstRecord, type TaskRecord } from "../task/record.ts";
-import { noRetry, type TaskSpec, withRequirements } from "../task/spec.ts";
+import { undated } from "../spec/file-reference.ts";
+import { noRetry, type TaskSpec, withRequirements } from "../spec/spec.ts";
 import type { Outbox, PlannedRun, TaskTemplate } from "./schedule.ts";
 
 /** Every node has this tag, followed by its name. */

@@ -1,8 +1,8 @@
 import type { Rights, Person } from "../access/owner.ts";
 import type { NodeId, TaskId } from "../ids.ts";
-import type { NotifyRule } from "../notify/rule.ts";
-import type { TaskSpec } from "../task/spec.ts";
-import type { PlainSubmission } from "../task/submission.ts";
+import type { NotifyRule } from "../spec/notify-rule.ts";
+import type { TaskSpec } from "../spec/spec.ts";
+import type { PlainSubmission } from "../spec/submission.ts";
 import type { NominalTime } from "./timetable.ts";
 
 // Times are Unix milliseconds. @see docs/protocol.md#schedules

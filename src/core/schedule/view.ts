@@ -1,11 +1,11 @@
 import type { Person } from "../access/owner.ts";
 import { personOf } from "../access/person.ts";
-import { type NotifyView, toNotifyView } from "../notify/rule.ts";
 import { scheduleOwner } from "../older-data/schedule-creator.ts";
 import { type ResourcesView, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import { type ListedUpload, listedUploads, sealedEnvironmentOf } from "../spec/file-reference.ts";
+import { type NotifyView, toNotifyView } from "../spec/notify-rule.ts";
 import { maskSecrets } from "../task-type/mask.ts";
-import { type ListedUpload, listedUploads, sealedEnvironmentOf } from "../task/file-reference.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { CronFields } from "./cron-wrapper.ts";
 import type { Schedule, ScheduleDefinition, SkippedTicks, TaskTemplate } from "./schedule.ts";

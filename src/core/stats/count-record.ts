@@ -1,9 +1,9 @@
 import { isUnfinished } from "../group/advance.ts";
 import { isGroup } from "../group/plan.ts";
 import { limits } from "../limits.ts";
+import type { TaskRecord } from "../record/record.ts";
 import type { ClosedValue } from "../register/value.ts";
 import { finishedAt } from "../task/leaves-at.ts";
-import type { TaskRecord } from "../task/record.ts";
 import { hasFailed, ownState, type TaskState } from "../task/state.ts";
 import { countDuration, countEvent, countQueued, type Entry, type Timeline } from "./timeline.ts";
 import type { EndKind } from "./view.ts";

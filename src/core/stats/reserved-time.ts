@@ -1,5 +1,5 @@
+import type { TaskRecord } from "../record/record.ts";
 import { toResourcesView } from "../resources/resources.ts";
-import type { TaskRecord } from "../task/record.ts";
 
 /** The run time of a task's attempts, times its CPUs (1 if it asks for none) and its GPUs. */
 export interface ReservedTime {

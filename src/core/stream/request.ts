@@ -1,5 +1,5 @@
-import type { CallerLimits } from "../access/rights.ts";
 import type { TaskId } from "../ids.ts";
+import type { CallerLimits } from "../rights/rights.ts";
 import type { TerminalSize } from "./frames.ts";
 
 export const streamVerbs = ["attach", "exec", "forward", "signal"] as const;

@@ -1,11 +1,11 @@
 import { keeperDriverName } from "../driver/names.ts";
 import { userTags } from "../features.ts";
-import type { NotifyRule } from "../notify/rule.ts";
 import { builtInResources, toResourcesView } from "../resources/resources.ts";
+import type { NotifyRule } from "../spec/notify-rule.ts";
+import type { TaskSpec } from "../spec/spec.ts";
+import type { UserFieldName } from "../spec/user-fields.ts";
 import { maskSecrets } from "../task-type/mask.ts";
 import { quoteWord } from "../task-type/template.ts";
-import type { TaskSpec } from "../task/spec.ts";
-import type { UserFieldName } from "../task/user-fields.ts";
 
 type Flag = readonly [name: string, value: string | number | undefined];
 

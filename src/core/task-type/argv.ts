@@ -1,5 +1,5 @@
-import { applyCallerScript } from "../task/caller-process.ts";
-import type { UserFields } from "../task/user-fields.ts";
+import type { UserFields } from "../spec/user-fields.ts";
+import { applyCallerScript } from "./caller-process.ts";
 import { posixShellOf, programName } from "./executor.ts";
 
 /**

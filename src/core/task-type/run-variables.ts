@@ -1,4 +1,4 @@
-import type { TaskSpec } from "../task/spec.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import {
   checkSubmission,
   typeEnvironment,

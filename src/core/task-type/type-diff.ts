@@ -1,7 +1,7 @@
 import { diffArrays } from "diff";
 
 import { isTable } from "../input/is-table.ts";
-import type { FileReference } from "../task/file-reference.ts";
+import type { FileReference } from "../spec/file-reference.ts";
 import { maskTypeDocument } from "./mask.ts";
 
 type Table = Readonly<Record<string, unknown>>;

@@ -1,4 +1,4 @@
-import type { FileReference } from "../task/file-reference.ts";
+import type { FileReference } from "../spec/file-reference.ts";
 import type { TaskType, TypeProblem } from "./task-type.ts";
 
 /** The current contents of a task type file. */

@@ -1,5 +1,5 @@
-import { delayMsMaxAfter } from "../retry.ts";
-import type { TaskRecord } from "./record.ts";
+import type { TaskRecord } from "../record/record.ts";
+import { delayMsMaxAfter } from "./retry.ts";
 
 /** The two time sources of a node, in unix milliseconds. */
 export interface Clocks {

@@ -5,28 +5,28 @@ import { missingFeatures } from "../features.ts";
 import { isGang } from "../gang/gang.ts";
 import { shortIdDigits, type TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import {
-  submittedFileOf,
-  isSubmittedType,
-  isFilePart,
-  submittedFilePath,
-  withoutFileParts,
-} from "../task-type/submitted-file.ts";
-import { type FileReference, undated, sealedEnvironmentOf } from "./file-reference.ts";
+import { type FileReference, undated, sealedEnvironmentOf } from "../spec/file-reference.ts";
 import {
   featuresOfFiles,
   pathBelow,
   withRequirements,
   type TaskSpec,
   withOptionsApplied,
-} from "./spec.ts";
+} from "../spec/spec.ts";
+import {
+  submittedFileOf,
+  isSubmittedType,
+  isFilePart,
+  submittedFilePath,
+  withoutFileParts,
+} from "../spec/submitted-file.ts";
 import {
   type UserFieldChanges,
   changeUserFields,
   canNeverStart,
   featuresOfFields,
   groupFields,
-} from "./user-fields.ts";
+} from "../spec/user-fields.ts";
 
 /**
  * Changes to an unclaimed task. An absent field is left unchanged and null clears it. Times are in

@@ -1,5 +1,5 @@
-import type { TaskRecord } from "./record.ts";
-import type { TaskSpec } from "./spec.ts";
+import type { TaskRecord } from "../record/record.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import type { TaskView } from "./task-view.ts";
 
 /** Everything that another cluster needs to import a task, except its files. */

@@ -1,8 +1,8 @@
 import { userTags } from "../features.ts";
-import type { Membership } from "../group/progress.ts";
 import type { TaskId } from "../ids.ts";
+import type { TaskRecord } from "../record/record.ts";
+import type { Membership } from "../spec/progress.ts";
 import { maskVariables, runVariables } from "../task-type/run-variables.ts";
-import type { TaskRecord } from "./record.ts";
 import type { TaskState } from "./state.ts";
 
 /** Selects tasks. An absent field matches every task. Times are in unix milliseconds. */

@@ -1,7 +1,7 @@
+import { newestAttempts } from "../record/attempts.ts";
+import type { TaskRecord } from "../record/record.ts";
 import type { Outcome, Value } from "../register/value.ts";
-import { newestAttempts } from "./attempts.ts";
 import { withPreemption } from "./preemption.ts";
-import type { TaskRecord } from "./record.ts";
 
 /**
  * Adds the real outcome of attempt `n`, which its owner reported after the cluster had given up on

@@ -1,6 +1,6 @@
 import { limits } from "../limits.ts";
-import { endedElsewhere } from "./imported.ts";
-import type { TaskRecord } from "./record.ts";
+import { endedElsewhere } from "../record/imported.ts";
+import type { TaskRecord } from "../record/record.ts";
 import { ownState } from "./state.ts";
 
 /** When a closed task finished, in unix milliseconds; 0 if the task is not closed. */

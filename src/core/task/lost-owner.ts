@@ -1,6 +1,6 @@
 import { formatDuration } from "../duration.ts";
 import type { Outcome } from "../register/value.ts";
-import type { OnLost } from "./user-fields.ts";
+import type { OnLost } from "../spec/user-fields.ts";
 
 /** How long a node must be unreachable before its attempts count as lost, if `onLost` allows it. */
 export const ownerAwayMs = 30_000;

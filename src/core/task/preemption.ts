@@ -1,7 +1,7 @@
 // @see docs/protocol.md#preemption
 
+import type { Preemption, TaskRecord } from "../record/record.ts";
 import type { Outcome, Value } from "../register/value.ts";
-import type { Preemption, TaskRecord } from "./record.ts";
 import { checkpointAdvice, losesLongRun } from "./starts-over.ts";
 
 /** Set if the last attempt is being preempted, or was. */

@@ -3,13 +3,13 @@
 import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
 import { mergeResources } from "../resources/resources.ts";
-import type { TaskSpec } from "./spec.ts";
+import type { TaskSpec } from "../spec/spec.ts";
 import {
   pickUserFields,
   type UserFieldName,
   changeUserFields,
   mergeLabels,
-} from "./user-fields.ts";
+} from "../spec/user-fields.ts";
 
 /**
  * A spec does not say which options came from its file. Those that equal the old file's follow the

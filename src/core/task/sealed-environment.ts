@@ -4,11 +4,11 @@
 import { isInContainer } from "../driver/choice.ts";
 import { BlanketError } from "../errors.ts";
 import { sealedRunsFeature } from "../features.ts";
+import { type FileReference, sealedEnvironmentOf } from "../spec/file-reference.ts";
+import { featuresOfFiles, requiring, type TaskSpec, withOptionsApplied } from "../spec/spec.ts";
+import type { Submission } from "../spec/submission.ts";
+import { featuresOfFields, fieldsWhere } from "../spec/user-fields.ts";
 import { changedFields, type TaskEdit } from "./edit.ts";
-import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
-import { featuresOfFiles, requiring, type TaskSpec, withOptionsApplied } from "./spec.ts";
-import type { Submission } from "./submission.ts";
-import { featuresOfFields, fieldsWhere } from "./user-fields.ts";
 
 /** The content of the upload, as JSON. `key` is the name of a secret. */
 export interface Envelope {

@@ -1,6 +1,6 @@
-import { type StartFacts, startBlocker } from "../placement/start-blocker.ts";
+import type { TaskRecord } from "../record/record.ts";
 import type { Value, OpenValue } from "../register/value.ts";
-import type { TaskRecord } from "./record.ts";
+import { type StartFacts, startBlocker } from "./start-blocker.ts";
 
 /** The task states that users see, in lifecycle order (docs/concepts.md). */
 export const taskStates = [

@@ -1,13 +1,13 @@
-import type { ActionView } from "../access/actions.ts";
 import type { Person } from "../access/owner.ts";
+import type { TaskCause } from "../causes.ts";
 import type { JobStatus } from "../driver/job.ts";
 import type { GroupFieldsView } from "../group/view.ts";
 import type { NotificationView } from "../notify/view.ts";
+import type { ActionView } from "../record/actions.ts";
 import type { Usage } from "../resources/usage.ts";
-import type { TaskCause } from "./causes.ts";
-import type { ListedUpload } from "./file-reference.ts";
+import type { ListedUpload } from "../spec/file-reference.ts";
+import type { UserFieldsView } from "../spec/user-fields.ts";
 import type { TaskState } from "./state.ts";
-import type { UserFieldsView } from "./user-fields.ts";
 
 export interface AttemptView {
   readonly attempt: number;

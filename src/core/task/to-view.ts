@@ -1,26 +1,26 @@
-import { actionsOf } from "../access/actions.ts";
 import { personOf } from "../access/person.ts";
-import { boundedTimeout, limitReached, timeoutMaxOn } from "../access/timeout-max.ts";
+import { causeOf, type Reason } from "../causes.ts";
 import { jobStatusOf } from "../driver/job.ts";
 import { userTags } from "../features.ts";
 import { uploadsOf } from "../group/plan.ts";
 import type { GroupView } from "../group/view.ts";
 import type { NodeId } from "../ids.ts";
-import { decodeCodes, type LivePack } from "../pack/pack.ts";
-import { knownPack } from "../pack/states.ts";
+import { actionsOf } from "../record/actions.ts";
+import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "../record/holder.ts";
+import type { Started, TaskRecord } from "../record/record.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import { sealedEnvironmentOf } from "../spec/file-reference.ts";
+import { decodeCodes, type LivePack } from "../spec/pack.ts";
+import { isSensor } from "../spec/spec.ts";
+import { boundedTimeout, limitReached, timeoutMaxOn } from "../spec/timeout-max.ts";
+import { userFieldsView } from "../spec/user-fields.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables } from "../task-type/run-variables.ts";
-import { causeOf, type Reason } from "./causes.ts";
-import { sealedEnvironmentOf } from "./file-reference.ts";
-import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
+import { knownPack } from "./item-states.ts";
 import { finalOutcome } from "./late-outcome.ts";
-import type { Started, TaskRecord } from "./record.ts";
-import { isSensor } from "./spec.ts";
 import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";
 import type { AttemptView, CopyView, TaskView } from "./task-view.ts";
-import { userFieldsView } from "./user-fields.ts";
 
 /** The progress that the task last reported. Kept in memory only. */
 export interface Progress {

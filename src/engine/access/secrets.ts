@@ -1,9 +1,9 @@
 import { formsToMask, maskText } from "../../core/log/masker.ts";
 import type { Secret } from "../../core/named/values.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { typeVersionOf, authorOf } from "../../core/spec/submitted-file.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
-import { typeVersionOf, authorOf } from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Cipher } from "../../ports/cipher.ts";
 import type { Types } from "../../ports/types.ts";
 import type { NamedIndex } from "../replica/named-index.ts";

@@ -1,15 +1,15 @@
 import { credentialText, isSameSecret, type Credential } from "../../core/access/credential.ts";
 import type { Rights } from "../../core/access/owner.ts";
+import { canonicalText } from "../../core/canonical.ts";
+import type { TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import {
   type CallerLimits,
   confinedRights,
   isWithin,
   storedLimits,
   submitterRights,
-} from "../../core/access/rights.ts";
-import { canonicalText } from "../../core/canonical.ts";
-import type { TaskId } from "../../core/ids.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+} from "../../core/rights/rights.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Tokens } from "./tokens.ts";

@@ -1,7 +1,7 @@
 import type { AccessToken } from "../../core/access/access-token.ts";
 import { isLimited, type Rights } from "../../core/access/owner.ts";
-import { driverWithin, narrowed, withRights } from "../../core/access/rights.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import { driverWithin, narrowed, withRights } from "../../core/rights/rights.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { timeoutMaxOf } from "../membership/timeout-max.ts";

@@ -1,26 +1,26 @@
 import { personOf } from "../../core/access/person.ts";
-import { inputRulesOf } from "../../core/access/restriction.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
-import { namedSpec } from "../../core/named/named.ts";
-import { describeMissingSecrets } from "../../core/named/secret.ts";
-import type { StoredType } from "../../core/named/values.ts";
-import { describeNoChannel } from "../../core/notify/view.ts";
-import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
-import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
-import { toDefinitionView } from "../../core/schedule/view.ts";
 import {
   type AppliedType,
   assertTypeRevision,
   type Definitions,
   type RemovedType,
   scheduleSourceOf,
-} from "../../core/task-type/applied.ts";
+} from "../../core/named/applied-type.ts";
+import { namedSpec } from "../../core/named/named.ts";
+import { describeMissingSecrets } from "../../core/named/secret.ts";
+import type { StoredType } from "../../core/named/values.ts";
+import { describeNoChannel } from "../../core/notify/view.ts";
+import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
+import { inputRulesOf } from "../../core/rights/restriction.ts";
+import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
+import { toDefinitionView } from "../../core/schedule/view.ts";
+import { isSubmittedType, authorOf } from "../../core/spec/submitted-file.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
-import { isSubmittedType, authorOf } from "../../core/task-type/submitted-file.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";

@@ -1,5 +1,4 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { ArrayRequest, Axis } from "../../core/group/array.ts";
 import {
   formatOfPath,
   readChecksums,
@@ -8,8 +7,9 @@ import {
 } from "../../core/group/item-file.ts";
 import { itemsPath } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { ArrayRequest, Axis } from "../../core/spec/array.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
 import { fetchBlobs, type FetchBlobsDeps } from "../files/fetch-blobs.ts";

@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { startingFiles } from "../../core/task/record.ts";
+import { startingFiles } from "../../core/record/record.ts";
 import type { ExportControl } from "../../ports/control/export-import.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";

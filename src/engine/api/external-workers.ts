@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { startingFiles } from "../../core/task/record.ts";
+import { startingFiles } from "../../core/record/record.ts";
 import type { WorkerView } from "../../core/worker.ts";
 import type { Assignment, ExternalControl } from "../../ports/control/external-workers.ts";
 import type { WorkerControl } from "../../ports/control/workers.ts";

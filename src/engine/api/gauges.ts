@@ -1,6 +1,6 @@
 import { currentState, type GpuView } from "../../core/gpu/view.ts";
-import { withheldSlots } from "../../core/health/status.ts";
 import { limits } from "../../core/limits.ts";
+import { withheldSlots } from "../../core/membership/health.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import { toRoomView } from "../../core/resources/room.ts";

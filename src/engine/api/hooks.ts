@@ -1,5 +1,4 @@
 import { createRateLimit, type RateLimit } from "../../core/access/rate-limit.ts";
-import { assertInputAllowed } from "../../core/access/restriction.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { fitValues } from "../../core/hook/fit.ts";
 import {
@@ -13,6 +12,7 @@ import { readPayload } from "../../core/hook/payload.ts";
 import { verifyDelivery } from "../../core/hook/verify.ts";
 import { type NodeId, type TaskId, idOfKey } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { assertInputAllowed } from "../../core/rights/restriction.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import type { HookControl } from "../../ports/control/hooks.ts";
 import type { SubmitControl, Submitted } from "../../ports/control/submit.ts";

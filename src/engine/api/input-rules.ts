@@ -1,7 +1,7 @@
-import { inputRulesOf, type InputRules } from "../../core/access/restriction.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { inputRulesOf, type InputRules } from "../../core/rights/restriction.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { typeInvalid } from "../submission/submission-spec.ts";

@@ -1,8 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { logRest, offsetInRest } from "../../core/log/rest.ts";
-import { newestAttemptOf } from "../../core/task/holder.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { newestAttemptOf } from "../../core/record/holder.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type {
   ItemChoice,

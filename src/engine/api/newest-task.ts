@@ -1,6 +1,6 @@
+import type { TaskRecord } from "../../core/record/record.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { clockOffsetMs } from "../membership/cluster-time.ts";
 import type { Members } from "../membership/members.ts";

@@ -1,9 +1,9 @@
 import { toAllocationView } from "../../core/allocation/allocation.ts";
 import { type DriverOffer, toDriverView } from "../../core/driver/offer.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { toFenceView, withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { buildFields } from "../../core/membership/build.ts";
+import { toFenceView, withheldSlots } from "../../core/membership/health.ts";
 import { accountsFact } from "../../core/membership/isolation.ts";
 import { type Member, roomOfMember } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";

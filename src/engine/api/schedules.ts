@@ -1,8 +1,6 @@
 import { withChanger } from "../../core/access/caller.ts";
 import type { Rights } from "../../core/access/owner.ts";
 import { withPerson } from "../../core/access/person.ts";
-import { isAdmin } from "../../core/access/privacy.ts";
-import { narrowed } from "../../core/access/rights.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -13,7 +11,10 @@ import { ownerAddress } from "../../core/notify/addresses.ts";
 import { bareAddress } from "../../core/notify/channel.ts";
 import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
+import { votersOf } from "../../core/record/record.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { isAdmin } from "../../core/rights/privacy.ts";
+import { narrowed } from "../../core/rights/rights.ts";
 import {
   type Backfill,
   type BackfillRequest,
@@ -33,9 +34,8 @@ import {
   toScheduleView,
 } from "../../core/schedule/view.ts";
 import { sleep } from "../../core/sleep.ts";
-import { undated } from "../../core/task/file-reference.ts";
-import { votersOf } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import { undated } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
 import { rightsWarnings, underRights } from "../access/task-rights.ts";

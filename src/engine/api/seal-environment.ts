@@ -1,18 +1,18 @@
 import { runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
+import { directoryIdVariable } from "../../core/placement/local-directory.ts";
 import type { ScheduleSettings } from "../../core/schedule/change.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import type { QueuedSubmission } from "../../core/spec/submission.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import { directoryIdVariable } from "../../core/task/local-directory.ts";
 import {
   type Envelope,
   envelopeLabel,
   sealingKeyName,
   tooStrictToSeal,
 } from "../../core/task/sealed-environment.ts";
-import type { QueuedSubmission } from "../../core/task/submission.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { storeText } from "../files/blob-text.ts";

@@ -1,4 +1,4 @@
-import type { QueuedSubmission } from "../../core/task/submission.ts";
+import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";

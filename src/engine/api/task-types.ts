@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { noSuchType } from "../../core/spec/type-name.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import { noSuchType } from "../../core/task-type/type-name.ts";
 import type { ClusterType, TypeControl } from "../../ports/control/task-types.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";

@@ -1,14 +1,14 @@
 import { withEditor } from "../../core/access/caller.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isPack } from "../../core/group/plan.ts";
-import type { Membership } from "../../core/group/progress.ts";
 import { stillCounts } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
+import type { Membership } from "../../core/spec/progress.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { runLine } from "../../core/stream/run-line.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
 import { underRights } from "../access/task-rights.ts";

@@ -1,15 +1,15 @@
 // The schedules in a cluster type's `[[schedule]]` tables.
 
 import { BlanketError } from "../../core/errors.ts";
-import { withSettings } from "../../core/schedule/change.ts";
-import type { Schedule } from "../../core/schedule/schedule.ts";
-import { toDefinitionView } from "../../core/schedule/view.ts";
 import {
   changedByAdoption,
   isFromType,
   type ScheduleChange,
   scheduleSourceOf,
-} from "../../core/task-type/applied.ts";
+} from "../../core/named/applied-type.ts";
+import { withSettings } from "../../core/schedule/change.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
+import { toDefinitionView } from "../../core/schedule/view.ts";
 import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
 import { diffTypes, type TypeContent } from "../../core/task-type/type-diff.ts";
 import type { EnginePorts } from "../base/ports.ts";

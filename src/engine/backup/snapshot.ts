@@ -1,12 +1,12 @@
 import { type LeftOut, missing, omitted } from "../../core/backup/backup.ts";
 import { currentValue } from "../../core/backup/restored.ts";
 import { cleanupId, cleanupRecord } from "../../core/cleanup/cleanup-record.ts";
-import { unended } from "../../core/group/dependency.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { quorum } from "../../core/register/value.ts";
 import { runRecords } from "../../core/schedule/runs.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { unended } from "../../core/spec/dependency.ts";
 import { errorMessage } from "../base/session.ts";
 import { outboxRecords } from "../groups/advancer.ts";
 import type { InputsDeps } from "../groups/inputs.ts";

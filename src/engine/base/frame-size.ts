@@ -1,5 +1,5 @@
 import { limits } from "../../core/limits.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 
 /** Space reserved for the fields that surround a frame's payload. */
 const envelopeBytes = 1_024;

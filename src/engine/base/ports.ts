@@ -10,7 +10,7 @@ import type { ChannelConfig } from "../../core/notify/channel.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import type { QueueOutcome } from "../../core/plugin/queue.ts";
 import type { Capacity } from "../../core/resources/room.ts";
-import type { NodeRetention } from "../../core/task/retention.ts";
+import type { NodeRetention } from "../../core/spec/retention.ts";
 import type { Accounts } from "../../ports/accounts.ts";
 import type { Calendar } from "../../ports/calendar.ts";
 import type { Cipher } from "../../ports/cipher.ts";

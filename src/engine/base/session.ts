@@ -1,8 +1,8 @@
 import type { AllocationStatus } from "../../core/allocation/allocation.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { KnownCards } from "../../core/gpu/identify.ts";
-import type { AutoSlots, Fence } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
+import type { AutoSlots, Fence } from "../../core/membership/health.ts";
 import type { Temporary, Member } from "../../core/membership/member.ts";
 import type { Store } from "../../ports/store.ts";
 import type { ServedAt, EngineOptions } from "./ports.ts";

@@ -1,6 +1,6 @@
 import { isIsolating, isolatedSchema } from "../../core/membership/isolation.ts";
-import { shortChainsSchema } from "../../core/stored-tables.ts";
-import { isShortened } from "../../core/task/chain.ts";
+import { isShortened } from "../../core/record/chain.ts";
+import { shortChainsSchema } from "../../core/store/tables.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
 import type { Session } from "./session.ts";
 

@@ -1,8 +1,8 @@
 import { needsCleanup } from "../../core/cleanup/order.ts";
 import { limits } from "../../core/limits.ts";
+import { votersOf } from "../../core/record/record.ts";
 import { type Command, endsAttempt } from "../../core/register/commands.ts";
 import type { Outcome, CleanupOrder } from "../../core/register/value.ts";
-import { votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Members } from "../membership/members.ts";

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
-import { votersOf } from "../../core/task/record.ts";
+import { votersOf } from "../../core/record/record.ts";
 import type { Members } from "../membership/members.ts";
 import { storeRecords } from "../membership/record-rpc.ts";
 import type { LiveTask } from "../replica/replica.ts";

@@ -1,9 +1,9 @@
 import { sameData } from "../../core/compare.ts";
 import { taskIdOf, type Hash, type NodeId, type TaskId } from "../../core/ids.ts";
-import { epochOf, lastSingleVoterEpoch } from "../../core/task/chain.ts";
-import { noType } from "../../core/task/kind.ts";
-import { firstRecord, type TaskRecord, votersOf } from "../../core/task/record.ts";
-import { noRetry, type TaskSpec } from "../../core/task/spec.ts";
+import { epochOf, lastSingleVoterEpoch } from "../../core/record/chain.ts";
+import { noType } from "../../core/record/kind.ts";
+import { firstRecord, type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { noRetry, type TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Replica } from "../replica/replica.ts";

@@ -1,11 +1,11 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { LeasedRun } from "../../core/peer/rpc.ts";
+import { currentEpoch, epochOf } from "../../core/record/chain.ts";
+import { votersOf } from "../../core/record/record.ts";
 import type { RegisterState } from "../../core/register/acceptor-state.ts";
 import { quorum } from "../../core/register/value.ts";
-import { currentEpoch, epochOf } from "../../core/task/chain.ts";
-import { votersOf } from "../../core/task/record.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import type { Members } from "../membership/members.ts";

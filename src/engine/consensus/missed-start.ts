@@ -3,9 +3,9 @@
 // would skip its log and outputs.
 
 import type { NodeId } from "../../core/ids.ts";
+import { newestAttempts } from "../../core/record/attempts.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { ProposalResult } from "../../core/register/proposal.ts";
-import { newestAttempts } from "../../core/task/attempts.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 

@@ -1,13 +1,13 @@
 import { assert } from "../../core/errors.ts";
 import type { Hash, NodeId, TaskId } from "../../core/ids.ts";
-import type { Checkpoint } from "../../core/output/checkpoint.ts";
+import { createRequestOf } from "../../core/record/create-request.ts";
+import { firstRecord, type TaskRecord } from "../../core/record/record.ts";
 import type { RegisterState } from "../../core/register/acceptor-state.ts";
 import { answer, type AcceptorContext } from "../../core/register/acceptor.ts";
 import { apply } from "../../core/register/commands.ts";
 import type { CreateRequest } from "../../core/register/messages.ts";
-import { createRequestOf } from "../../core/task/create-request.ts";
-import { firstRecord, type TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { Checkpoint } from "../../core/spec/checkpoint.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 
 /** A new task before it has a register. */
 export interface NewTask {

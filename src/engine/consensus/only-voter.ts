@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 
 export function isOnlyVoter(self: NodeId, record: TaskRecord): boolean {
   const voters = votersOf(record);

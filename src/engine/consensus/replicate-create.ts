@@ -1,8 +1,8 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { PreparedBallot } from "../../core/register/proposal.ts";
 import { hasPromised } from "../../core/register/proposer.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { Members } from "../membership/members.ts";

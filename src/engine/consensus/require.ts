@@ -1,5 +1,5 @@
 import type { Hash } from "../../core/ids.ts";
-import { specHash, type TaskSpec } from "../../core/task/spec.ts";
+import { specHash, type TaskSpec } from "../../core/spec/spec.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import type { Decisions } from "./decisions.ts";
 

@@ -5,7 +5,7 @@ import { answer, type AcceptorContext } from "../../core/register/acceptor.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { startProposal, stepProposal } from "../../core/register/proposer.ts";
 import type { Content, Value } from "../../core/register/value.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 
 /** A change to a register whose only voter is this node. */
 export interface SingleVoterChange {

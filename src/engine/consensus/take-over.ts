@@ -1,8 +1,8 @@
+import type { Reason } from "../../core/causes.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { quorum } from "../../core/register/value.ts";
-import type { Reason } from "../../core/task/causes.ts";
-import { epochOf } from "../../core/task/chain.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";

@@ -2,6 +2,9 @@ import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import { createRequestOf } from "../../core/record/create-request.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { RegisterState } from "../../core/register/acceptor-state.ts";
 import {
   answer,
@@ -11,10 +14,7 @@ import {
 } from "../../core/register/acceptor.ts";
 import type { CreateRequest, Reply, Request } from "../../core/register/messages.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { epochOf } from "../../core/task/chain.ts";
-import { createRequestOf } from "../../core/task/create-request.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";

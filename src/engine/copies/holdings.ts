@@ -6,8 +6,8 @@ import {
   holdingsOf,
   withHolding,
   type Holding,
-} from "../../core/task/holder.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+} from "../../core/record/holder.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { isInherited } from "../files/result-files.ts";
 import type { Members } from "../membership/members.ts";

@@ -10,9 +10,9 @@ import {
   type CopyTargets,
 } from "../../core/placement/copy-plan.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import { endedAttemptsOf, holdersOf } from "../../core/task/holder.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { endedAttemptsOf, holdersOf } from "../../core/record/holder.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
 import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import { localBatches } from "../files/file-lists.ts";

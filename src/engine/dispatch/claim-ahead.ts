@@ -1,10 +1,10 @@
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey } from "../../core/journal.ts";
 import type { Needs } from "../../core/placement/eligible.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
-import { isGangMember, isPreemptible, needsPermit } from "../../core/task/kinds.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { isGangMember, isPreemptible, needsPermit } from "../../core/spec/kinds.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { needsKeeper, type SlotGroup, type Worker, type Workers } from "../execution/workers.ts";
 import type { Replica } from "../replica/replica.ts";

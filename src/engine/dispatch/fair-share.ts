@@ -9,9 +9,9 @@ import {
   type Shares,
 } from "../../core/placement/fair-share.ts";
 import type { CompareShares } from "../../core/placement/ready-queue.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { gpuThousandthsOf } from "../../core/resources/resources.ts";
 import { addCount } from "../../core/stats/histogram.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";

@@ -1,8 +1,8 @@
 import { limits } from "../../core/limits.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { triesUsed } from "../../core/task/preemption.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import { requireDuring } from "../consensus/require.ts";

@@ -1,5 +1,5 @@
-import { withheldSlots } from "../../core/health/status.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { withheldSlots } from "../../core/membership/health.ts";
 import { type Member, roomOfMember, type Vitals } from "../../core/membership/member.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { isSaving } from "../../core/output/checkpoint-paths.ts";
@@ -13,10 +13,10 @@ import {
   withArrivals,
   withStopping,
 } from "../../core/placement/host.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { isStopping } from "../../core/register/value.ts";
 import { idleRoom, type Keeping } from "../../core/resources/room.ts";
 import { currentPreemption } from "../../core/task/preemption.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { needsKeeper, type Workers } from "../execution/workers.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { ExternalTerms } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import type { ExternalTerms } from "../../core/store/journal.ts";
 import type { WorkerView, StoredWorker, WorkerState } from "../../core/worker.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";

@@ -19,8 +19,8 @@ import {
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import { fitOf, mayFitOnCards } from "../../core/resources/room.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import { startsFrom } from "../base/session.ts";
 import type { AbsentAccounts } from "../execution/absent-accounts.ts";
 import { ownTypeFault } from "../execution/attempt-plan.ts";

@@ -18,7 +18,7 @@ import {
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import { holdFor, type Keeping } from "../../core/resources/room.ts";
-import { isSensor, type TaskSpec } from "../../core/task/spec.ts";
+import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import { createExpectations, type Expectations } from "./expectations.ts";

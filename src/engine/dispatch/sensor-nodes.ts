@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Members } from "../membership/members.ts";
 
 /** The nodes that take turns at a sensor: those that can also run its work, if there are any. */

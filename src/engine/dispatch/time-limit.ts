@@ -1,9 +1,9 @@
-import { boundedTimeout } from "../../core/access/timeout-max.ts";
-import { decodeCodes } from "../../core/pack/pack.ts";
 import type { TimeLimit } from "../../core/placement/host.ts";
+import type { Started } from "../../core/record/record.ts";
+import { decodeCodes } from "../../core/spec/pack.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { boundedTimeout } from "../../core/spec/timeout-max.ts";
 import { longestStopMs } from "../../core/stop/grace.ts";
-import type { Started } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { typeOfTask } from "../execution/wall-time.ts";
 import type { Replica } from "../replica/replica.ts";

@@ -1,6 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import { expiryOf } from "../../core/placement/expiry.ts";
 import { bottleneckOf } from "../../core/placement/fair-share.ts";
 import { timeoutClassOf } from "../../core/placement/kept-room.ts";
 import {
@@ -8,8 +7,9 @@ import {
   type ReadyQueues,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
-import { endsWithChange, type StartBlocker } from "../../core/placement/start-blocker.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { expiryOf } from "../../core/task/expiry.ts";
+import { endsWithChange, type StartBlocker } from "../../core/task/start-blocker.ts";
 import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { declines, type WallTimeDeps } from "../execution/wall-time.ts";

@@ -5,7 +5,7 @@ import {
   type DriverChoice,
   driverNameOf,
   type JournalStarting,
-} from "../../core/journal.ts";
+} from "../../core/store/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Driver, DriverListener } from "../../ports/driver.ts";
 import { createAbsentDriver } from "./absent-driver.ts";

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
+import { traitsOf } from "../../core/record/kind.ts";
+import { votersOf } from "../../core/record/record.ts";
 import { quorum } from "../../core/register/value.ts";
-import { traitsOf } from "../../core/task/kind.ts";
-import { votersOf } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { isUnleased } from "../replication/move-voters.ts";

@@ -1,8 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { EvacuationProgress } from "../../core/membership/removal.ts";
+import { votersOf } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { KeySpace } from "../consensus/key-space.ts";

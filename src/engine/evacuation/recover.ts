@@ -6,8 +6,8 @@ import {
   type Recovery,
   recountDelayMs,
 } from "../../core/membership/removal.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { sleep } from "../../core/sleep.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { isStranded } from "../consensus/take-over.ts";
 import { isTemporary } from "../groups/availability.ts";
 import type { KnownProgressDeps } from "../groups/retry/known-progress.ts";

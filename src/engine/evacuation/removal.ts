@@ -6,10 +6,10 @@ import {
   type RemovalPreview,
 } from "../../core/membership/removal.ts";
 import { valueIn } from "../../core/named/named.ts";
+import { recordKindOf, traitsOf } from "../../core/record/kind.ts";
+import { votersOf } from "../../core/record/record.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { sleep } from "../../core/sleep.ts";
-import { recordKindOf, traitsOf } from "../../core/task/kind.ts";
-import { votersOf } from "../../core/task/record.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { KeySpace } from "../consensus/key-space.ts";

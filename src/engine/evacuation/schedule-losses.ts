@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { ScheduleLoss } from "../../core/membership/removal.ts";
-import { isSubmittedType, runTypeName } from "../../core/task-type/submitted-file.ts";
+import { isSubmittedType, runTypeName } from "../../core/spec/submitted-file.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { channelsOn, type ChannelNodesDeps } from "../membership/channel-nodes.ts";
 import type { NamedIndex } from "../replica/named-index.ts";

@@ -2,7 +2,7 @@ import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { recountDelayMs } from "../../core/membership/removal.ts";
-import { votersOf, type TaskRecord, startingFiles } from "../../core/task/record.ts";
+import { votersOf, type TaskRecord, startingFiles } from "../../core/record/record.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";

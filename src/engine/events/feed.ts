@@ -4,7 +4,7 @@ import { createEventRing, type EventRing } from "../../core/events/ring.ts";
 import { taskEvents } from "../../core/events/task-events.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { traitsOf } from "../../core/task/kind.ts";
+import { traitsOf } from "../../core/record/kind.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Members } from "../membership/members.ts";

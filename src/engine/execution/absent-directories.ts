@@ -5,8 +5,8 @@ import {
   directoryDigest,
   directoryKey,
   isOtherCopy,
-} from "../../core/task/local-directory.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+} from "../../core/placement/local-directory.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

@@ -4,13 +4,14 @@ import { runsAs } from "../../core/access/person.ts";
 import { tableOf } from "../../core/driver/choice.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
+import { directoryNeed } from "../../core/placement/local-directory.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { isGpuVariable } from "../../core/resources/gpu-mask.ts";
+import { sealedEnvironmentOf } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { scriptVariables } from "../../core/task-type/caller-process.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName } from "../../core/task-type/variable.ts";
-import { scriptVariables } from "../../core/task/caller-process.ts";
-import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
-import { directoryNeed } from "../../core/task/local-directory.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import {
   type Envelope,
   envelopeLabel,
@@ -18,7 +19,6 @@ import {
   sealAgain,
   takesFunctions,
 } from "../../core/task/sealed-environment.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";

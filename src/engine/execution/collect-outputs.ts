@@ -13,10 +13,10 @@ import {
   resultProblem,
 } from "../../core/output/result.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
-import { backoffMs } from "../../core/retry.ts";
 import { sleep } from "../../core/sleep.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { backoffMs } from "../../core/task/retry.ts";
 import type { PackedOutputs, StoredBlob } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

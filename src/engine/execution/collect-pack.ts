@@ -1,8 +1,8 @@
 import { limits } from "../../core/limits.ts";
-import { itemCodes, type Pack } from "../../core/pack/pack.ts";
 import { packOutcome, parseReport, type Report, reportName } from "../../core/pack/report.ts";
+import { withSpec } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
-import { withSpec } from "../../core/task/record.ts";
+import { itemCodes, type Pack } from "../../core/spec/pack.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import { readWhole, storeText } from "../files/blob-text.ts";

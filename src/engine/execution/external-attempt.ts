@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { Members } from "../membership/members.ts";
 import type { ExternalRun } from "./external-run.ts";

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { ExternalTerms, RunEnd } from "../../core/journal.ts";
 import { neverStarted } from "../../core/register/commands.ts";
+import type { ExternalTerms, RunEnd } from "../../core/store/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { RunnerListener, RunRequest } from "../../ports/runner.ts";
 import { createTimer, type Timer } from "../base/timer.ts";

@@ -1,7 +1,7 @@
 import { externalDriverName } from "../../core/driver/names.ts";
 import { assert } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey, type JournalStarting, type RunFacts } from "../../core/journal.ts";
+import { attemptKey, type JournalStarting, type RunFacts } from "../../core/store/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Driver } from "../../ports/driver.ts";
 import type { RunnerListener } from "../../ports/runner.ts";

@@ -1,8 +1,8 @@
 import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { isSubmittedType, runTypeName } from "../../core/task-type/submitted-file.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { isSubmittedType, runTypeName } from "../../core/spec/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
 import { everyNode, fetchBlobs } from "../files/fetch-blobs.ts";
 import { readSubmittedFile, type SubmittedFileDeps } from "../files/submitted-files.ts";

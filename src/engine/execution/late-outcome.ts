@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey } from "../../core/journal.ts";
 import type { Outcome } from "../../core/register/value.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import { awaitsLateOutcome, withLateOutcome } from "../../core/task/late-outcome.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { canSettle, type Session } from "../base/session.ts";

@@ -1,8 +1,8 @@
 // A checkpoint is not in the register, so a node can win a claim without having heard of it.
 
 import { compareData } from "../../core/compare.ts";
-import { savesCheckpointFiles } from "../../core/task/kinds.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { savesCheckpointFiles } from "../../core/spec/kinds.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";

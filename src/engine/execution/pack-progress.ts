@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
-import { decodeCodes, encodeCodes, itemCodes } from "../../core/pack/pack.ts";
 import { type Report, reportName } from "../../core/pack/report.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { decodeCodes, encodeCodes, itemCodes } from "../../core/spec/pack.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { readReport } from "./collect-pack.ts";

@@ -1,19 +1,29 @@
-import { asCallersChoice, keyRefusal, pluginRefusal } from "../../core/access/file-rights.ts";
-import { boundedTimeout } from "../../core/access/timeout-max.ts";
 import { isAllocationJob } from "../../core/allocation/allocation.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { unmixedMask } from "../../core/gpu/identify.ts";
 import { isPack } from "../../core/group/plan.ts";
-import { checkpointFiles } from "../../core/output/checkpoint.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
+import { firstKnownAttempt } from "../../core/record/attempts.ts";
+import { type TaskRecord, startingFiles } from "../../core/record/record.ts";
 import { cpuVariables, threadVariables } from "../../core/resources/cpu-variables.ts";
 import { gpuVariableNames, withGpus } from "../../core/resources/gpu-mask.ts";
 import { type Reservation, runLimits } from "../../core/resources/ledger.ts";
 import { oomPolicyOf } from "../../core/resources/oom-policy.ts";
+import { isPortResource, portVariables } from "../../core/resources/ports.ts";
+import { asCallersChoice, keyRefusal, pluginRefusal } from "../../core/rights/file-rights.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
-import { isPortResource, portVariables } from "../../core/stream/ports.ts";
+import { checkpointFiles } from "../../core/spec/checkpoint.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
+import {
+  isSubmittedType,
+  authorOf,
+  withoutFileParts,
+  includesOf,
+} from "../../core/spec/submitted-file.ts";
+import { boundedTimeout } from "../../core/spec/timeout-max.ts";
 import { defaultSize } from "../../core/stream/request.ts";
 import {
   type ShellPlaces,
@@ -30,20 +40,10 @@ import {
   withInterpreter,
   withStrictShell,
 } from "../../core/task-type/shebang.ts";
-import {
-  isSubmittedType,
-  authorOf,
-  withoutFileParts,
-  includesOf,
-} from "../../core/task-type/submitted-file.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import { renderTemplate } from "../../core/task-type/template.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import { firstKnownAttempt } from "../../core/task/attempts.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import { type TaskRecord, startingFiles } from "../../core/task/record.ts";
 import { requiredDirectory, takesFunctions } from "../../core/task/sealed-environment.ts";
-import { isSensor, type TaskSpec } from "../../core/task/spec.ts";
 import type { DriverInput, DriverRequest, DriverTraits } from "../../ports/driver.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";

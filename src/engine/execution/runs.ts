@@ -1,12 +1,12 @@
-import { boundedTimeout } from "../../core/access/timeout-max.ts";
 import { isPack } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { attemptKey, type JournalStarting, type RunEnd } from "../../core/journal.ts";
-import type { RunSeen } from "../../core/recovery.ts";
+import { newestAttempts } from "../../core/record/attempts.ts";
+import type { Started, TaskRecord } from "../../core/record/record.ts";
 import { neverStarted } from "../../core/register/commands.ts";
+import { boundedTimeout } from "../../core/spec/timeout-max.ts";
+import { attemptKey, type JournalStarting, type RunEnd } from "../../core/store/journal.ts";
 import { withoutVariables } from "../../core/stream/shell-variables.ts";
-import { newestAttempts } from "../../core/task/attempts.ts";
-import type { Started, TaskRecord } from "../../core/task/record.ts";
+import type { RunSeen } from "../../core/task/recovery.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { DriverTraits } from "../../ports/driver.ts";
 import type { RunRequest } from "../../ports/runner.ts";

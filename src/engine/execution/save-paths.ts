@@ -3,20 +3,20 @@
 
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import { describeUnwritten, filesAfter, ownUploads } from "../../core/output/checkpoint-paths.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
+import { votersOf } from "../../core/record/record.ts";
+import type { Outcome } from "../../core/register/value.ts";
+import { sleep } from "../../core/sleep.ts";
 import {
   checkpointFiles,
   inCheckpointTerms,
   nextCheckpoint,
   type SavedFiles,
-} from "../../core/output/checkpoint.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
-import type { Outcome } from "../../core/register/value.ts";
-import { backoffMs } from "../../core/retry.ts";
-import { sleep } from "../../core/sleep.ts";
-import { votersOf } from "../../core/task/record.ts";
+} from "../../core/spec/checkpoint.ts";
+import { attemptKey } from "../../core/store/journal.ts";
+import { backoffMs } from "../../core/task/retry.ts";
 import { errorMessage } from "../base/session.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";

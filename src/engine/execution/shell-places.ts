@@ -1,12 +1,12 @@
 import { runsAs } from "../../core/access/person.ts";
 import { isInContainer } from "../../core/driver/choice.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey } from "../../core/journal.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { type Reservation, reservesAny } from "../../core/resources/ledger.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { ShellPlaces } from "../../core/stream/shell-variables.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { hasCallersEnvironment } from "../../core/task/sealed-environment.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
 type Ports = Pick<EnginePorts, "shellDirectories">;

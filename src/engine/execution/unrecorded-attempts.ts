@@ -1,5 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { JournalEntry } from "../../core/journal.ts";
+import type { JournalEntry } from "../../core/store/journal.ts";
 
 export interface UnrecordedTask {
   /** Journal entries by attempt number. */

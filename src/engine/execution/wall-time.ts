@@ -1,11 +1,11 @@
-import { boundedTimeout } from "../../core/access/timeout-max.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { whyOutlasts } from "../../core/membership/temporary.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { typeVersionOf } from "../../core/spec/submitted-file.ts";
+import { boundedTimeout } from "../../core/spec/timeout-max.ts";
 import { typeToRun } from "../../core/task-type/run-variables.ts";
-import { typeVersionOf } from "../../core/task-type/submitted-file.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Members } from "../membership/members.ts";

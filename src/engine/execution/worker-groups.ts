@@ -5,8 +5,8 @@ import { type Needs, suits, wantedDriver } from "../../core/placement/eligible.t
 import { type DriverNeeds, memberGroups } from "../../core/placement/node-groups.ts";
 import { isUnrunnable, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
 import { countThatFit } from "../../core/resources/room.ts";
+import { offersType } from "../../core/spec/submitted-file.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
-import { offersType } from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

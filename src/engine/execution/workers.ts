@@ -1,13 +1,13 @@
 import type { DriverOffer } from "../../core/driver/offer.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId, WorkerId } from "../../core/ids.ts";
-import type { ExternalTerms, JournalStarting } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { SlotKind } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, groupsWithDriver } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { createLedger, type Ledger, type Reservation } from "../../core/resources/ledger.ts";
 import { noCapacity, type Room, roomOf } from "../../core/resources/room.ts";
+import type { ExternalTerms, JournalStarting } from "../../core/store/journal.ts";
 import type { WorkerView, StoredWorker } from "../../core/worker.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { findWorker } from "./find-worker.ts";

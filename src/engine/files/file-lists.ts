@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { parseFileList, type FileReference } from "../../core/task/file-reference.ts";
+import { parseFileList, type FileReference } from "../../core/spec/file-reference.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "./blob-text.ts";
 import { fetchBlobs, type FetchBlobsDeps } from "./fetch-blobs.ts";

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Replica } from "../replica/replica.ts";
 import { hasLists } from "./file-lists.ts";

@@ -3,7 +3,7 @@
 
 import { undefinedIf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { FetchBlobsDeps } from "./fetch-blobs.ts";
 

@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
 import { everyNode, fetchBlobs } from "./fetch-blobs.ts";
 import { type PossibleHoldersDeps, unaskedHolders } from "./possible-holders.ts";
 import { holdersAway } from "./result-files.ts";

@@ -7,8 +7,8 @@ import {
   holdersOf,
   newestAttemptOf,
   tailHoldersOf,
-} from "../../core/task/holder.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+} from "../../core/record/holder.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { nodeAway, wakeDetail } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";

@@ -1,6 +1,6 @@
 import { type FileIndex, fixedStart, indexFiles, type RunFile } from "../../core/group/uses.ts";
 import { isWithin } from "../../core/output/match-tree.ts";
-import type { FileReference, Slice } from "../../core/task/file-reference.ts";
+import type { FileReference, Slice } from "../../core/spec/file-reference.ts";
 import { tarEndBytes } from "./fetch-slice.ts";
 import { expandLists } from "./file-lists.ts";
 import { type BlobDeps, requireBlob } from "./require-blob.ts";

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";

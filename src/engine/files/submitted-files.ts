@@ -4,17 +4,17 @@ import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { withUtf16Mark } from "../../core/older-data/unmarked-utf16.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import {
   typeVersionOf,
   type TaskFiles,
   submittedFileOf,
   submittedFilePath,
   isSubmittedType,
-} from "../../core/task-type/submitted-file.ts";
+} from "../../core/spec/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Replica } from "../replica/replica.ts";

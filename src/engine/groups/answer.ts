@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { openQuestions } from "../../core/group/approval.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import type { Editor } from "../tasks/edit.ts";

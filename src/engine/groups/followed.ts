@@ -1,6 +1,6 @@
 import { isUnfinished } from "../../core/group/advance.ts";
 import type { Fate } from "../../core/group/launch.ts";
-import type { Progress } from "../../core/group/progress.ts";
+import type { Progress } from "../../core/spec/progress.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
 import { findNewest, indexOf, roundOf, type StepOf, successfulRows } from "./member-rows.ts";

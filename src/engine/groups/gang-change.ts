@@ -1,14 +1,14 @@
 import { advanceTry, type GangFacts, isStranded } from "../../core/gang/advance.ts";
 import { neverStarts } from "../../core/gang/gang.ts";
 import type { Seat } from "../../core/gang/seat.ts";
-import type { GangTry } from "../../core/gang/try.ts";
 import { countEnds, initialProgress } from "../../core/group/advance.ts";
 import { groupOutcome } from "../../core/group/counts.ts";
 import { withLaunches } from "../../core/group/launch.ts";
 import type { Plan } from "../../core/group/plan.ts";
-import { type Progress, stepCodes } from "../../core/group/progress.ts";
 import { type TaskId, taskIdOf } from "../../core/ids.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import type { GangTry } from "../../core/spec/gang-try.ts";
+import { type Progress, stepCodes } from "../../core/spec/progress.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";

@@ -1,4 +1,5 @@
 import { canonicalBytes } from "../../core/canonical.ts";
+import { outcomeCause } from "../../core/causes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import {
   inputsDirectory,
@@ -10,11 +11,10 @@ import {
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { formatFileList, type FileReference } from "../../core/spec/file-reference.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
-import { outcomeCause } from "../../core/task/causes.ts";
-import { formatFileList, type FileReference } from "../../core/task/file-reference.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { chunksOf } from "../base/chunks.ts";
 import { storeText } from "../files/blob-text.ts";
 import { tarEndBytes } from "../files/fetch-slice.ts";

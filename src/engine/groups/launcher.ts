@@ -11,13 +11,13 @@ import {
 } from "../../core/group/launch.ts";
 import { placeIn, stepVariables } from "../../core/group/member-records.ts";
 import type { StateOf } from "../../core/group/member-state.ts";
+import { failuresAgainstLimit, takePacks } from "../../core/group/pack-tally.ts";
 import { type Plan, variablePrefix } from "../../core/group/plan.ts";
-import { type Launch, type Progress, stepCodes } from "../../core/group/progress.ts";
-import { assertDefined, placeholdersIn } from "../../core/group/step-controls.ts";
-import { reportsApprovals } from "../../core/notify/rule.ts";
 import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
-import { failuresAgainstLimit, takePacks } from "../../core/pack/tally.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { reportsApprovals } from "../../core/spec/notify-rule.ts";
+import { type Launch, type Progress, stepCodes } from "../../core/spec/progress.ts";
+import { assertDefined, placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { slotsFor } from "../execution/worker-groups.ts";

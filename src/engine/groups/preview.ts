@@ -1,15 +1,15 @@
 import { BlanketError } from "../../core/errors.ts";
 import { placeIn, stepVariables } from "../../core/group/member-records.ts";
 import { arrayPlan, isGroup, type Plan, type PlanStep } from "../../core/group/plan.ts";
-import { describeCondition } from "../../core/group/step-controls.ts";
 import type { StepPreview, SubmissionPreview } from "../../core/group/view.ts";
 import { taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { firstRecord } from "../../core/record/record.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { type Environment, mergedEnvironment } from "../../core/task-type/environment.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";
+import { describeCondition } from "../../core/task-type/step-controls.ts";
 import { renderTemplate, templateNames } from "../../core/task-type/template.ts";
-import { firstRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { isTemporary } from "./availability.ts";
 import type { InputsDeps } from "./inputs.ts";

@@ -1,8 +1,8 @@
 import { hexOf } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
+import { specHash, type TaskSpec } from "../../core/spec/spec.ts";
 import { claimableAt } from "../../core/task/claimable-at.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import { specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";

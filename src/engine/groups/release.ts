@@ -1,13 +1,13 @@
 import { BlanketError } from "../../core/errors.ts";
+import { accepted } from "../../core/group/member-records.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import {
   type Dependency,
   describeDependency,
   unended,
   whyUnmet,
-} from "../../core/group/dependency.ts";
-import { accepted } from "../../core/group/member-records.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+} from "../../core/spec/dependency.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { hasFailed, isFinal, ownState, type TaskState } from "../../core/task/state.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import { latestOf } from "../submission/latest-retry.ts";

@@ -12,19 +12,19 @@ import {
 } from "../../core/group/plan.ts";
 import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
-import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
-import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import { changesKind } from "../../core/task/refile.ts";
-import { type TaskSpec, withOptionsApplied, withRequirements } from "../../core/task/spec.ts";
+import { sealedEnvironmentOf } from "../../core/spec/file-reference.ts";
+import { type TaskSpec, withOptionsApplied, withRequirements } from "../../core/spec/spec.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import {
   changeUserFields,
   featuresOfFields,
   groupFields,
   pickUserFields,
-} from "../../core/task/user-fields.ts";
+} from "../../core/spec/user-fields.ts";
+import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
+import { changesKind } from "../../core/task/refile.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import { checkedSpec, type CheckedSpecDeps } from "../submission/checked-spec.ts";

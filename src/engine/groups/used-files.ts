@@ -3,11 +3,11 @@
 import type { Items } from "../../core/group/items.ts";
 import { type Place, placeIn, stepVariables } from "../../core/group/member-records.ts";
 import { isRunFile, type PlanStep } from "../../core/group/plan.ts";
-import { filledWhole } from "../../core/group/step-controls.ts";
 import { requireFiles, usedPaths } from "../../core/group/uses.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import { votersOf } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import { votersOf } from "../../core/record/record.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { filledWhole } from "../../core/task-type/step-controls.ts";
 import { readIndex, referencesTo } from "../files/run-files.ts";
 import { type InputsDeps, listedIfMany } from "./inputs.ts";
 import type { StepOf } from "./member-rows.ts";

@@ -1,18 +1,18 @@
 import { runsAs } from "../../core/access/person.ts";
 import { retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
+import type { NodeId } from "../../core/ids.ts";
 import {
   describeFence,
   describeLowered,
   fenceInForce,
   toFenceView,
-} from "../../core/health/status.ts";
-import type { NodeId } from "../../core/ids.ts";
+} from "../../core/membership/health.ts";
 import { hasHome } from "../../core/placement/accounts.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
+import { directoryDigest, directoryNeed } from "../../core/placement/local-directory.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
-import { directoryDigest, directoryNeed } from "../../core/task/local-directory.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { Health } from "./health.ts";

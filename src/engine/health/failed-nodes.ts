@@ -1,8 +1,8 @@
 import { isFailure, type Verdict } from "../../core/health/verdict.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { Replica } from "../replica/replica.ts";
 
 /** Knows on which nodes a task has failed, so that its next attempt can prefer another. */

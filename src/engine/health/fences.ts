@@ -9,13 +9,13 @@ import {
   stepBreaker,
   waitMsOf,
 } from "../../core/health/breaker.ts";
-import type { Fence } from "../../core/health/status.ts";
 import { isFailure, isSuccess, marksOf, type Verdict } from "../../core/health/verdict.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import type { Fence } from "../../core/membership/health.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

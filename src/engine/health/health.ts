@@ -1,7 +1,7 @@
 import { allocationLabel } from "../../core/allocation/allocation.ts";
 import { newVerdict } from "../../core/health/verdict.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Lifecycle } from "../base/lifecycle.ts";
 import { type AutoSlotsDeps, createAutoSlots } from "./auto-slots.ts";
 import { createFailedNodes, type FailedNodes } from "./failed-nodes.ts";

@@ -14,16 +14,16 @@ import {
   withSpan,
 } from "../../core/hours/sheet.ts";
 import { hexOf, type NodeId, type TaskId } from "../../core/ids.ts";
+import { journaledCharge } from "../../core/older-data/uncharged-attempt.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { toResourcesView } from "../../core/resources/resources.ts";
 import {
   attemptKey,
   isOfBoot,
   type JournalStarting,
   noBootId,
   type RunEnd,
-} from "../../core/journal.ts";
-import { journaledCharge } from "../../core/older-data/uncharged-attempt.ts";
-import { toResourcesView } from "../../core/resources/resources.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+} from "../../core/store/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";

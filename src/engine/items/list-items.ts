@@ -5,7 +5,7 @@ import type { LogOrder } from "../../core/log/order.ts";
 import { readRange } from "../../core/log/rest.ts";
 import type { LogPiece, PackItem } from "../../core/pack/item-view.ts";
 import { type ItemRun, originalsName } from "../../core/pack/report.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { ItemsRequest } from "../../ports/control/logs.ts";
 import { readWhole } from "../files/blob-text.ts";

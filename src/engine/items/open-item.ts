@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { itemView } from "../../core/pack/item-view.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";

@@ -2,17 +2,17 @@
 
 import { BlanketError } from "../../core/errors.ts";
 import { stepVariables } from "../../core/group/member-records.ts";
-import type { Membership } from "../../core/group/progress.ts";
 import { limits } from "../../core/limits.ts";
 import { itemState, type PackItem, packItem } from "../../core/pack/item-view.ts";
-import { decodeCodes, itemCodes } from "../../core/pack/pack.ts";
 import { type ItemRun, parseReport, type Report, reportName } from "../../core/pack/report.ts";
 import { parseTime } from "../../core/parse-time.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { decodeCodes, itemCodes } from "../../core/spec/pack.ts";
+import type { Membership } from "../../core/spec/progress.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { readWhole } from "../files/blob-text.ts";

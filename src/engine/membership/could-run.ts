@@ -1,5 +1,5 @@
 import { supports } from "../../core/features.ts";
-import { fenceInForce } from "../../core/health/status.ts";
+import { fenceInForce } from "../../core/membership/health.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
@@ -7,7 +7,7 @@ import { type Needs, suits, wantedDriver } from "../../core/placement/eligible.t
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { fitOf } from "../../core/resources/room.ts";
-import { offersType } from "../../core/task-type/submitted-file.ts";
+import { offersType } from "../../core/spec/submitted-file.ts";
 
 export function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): boolean {
   return isAlive(seen) && couldRunIfAlive(seen, needs, also);

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { shortNodeId } from "../../core/membership/member.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Members } from "./members.ts";
 

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { involvedNodes, standsAlone } from "../../core/peer/audience.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 interface FollowingDeps {

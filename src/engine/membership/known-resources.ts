@@ -1,8 +1,8 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { adviseOnOption } from "../../core/resources/parse-resources.ts";
+import { isPortResource } from "../../core/resources/ports.ts";
 import { builtInResources, gpuShareKey } from "../../core/resources/resources.ts";
-import { isPortResource } from "../../core/stream/ports.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { isRemoteDriver } from "./known-drivers.ts";
 import type { Members } from "./members.ts";

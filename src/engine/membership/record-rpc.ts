@@ -1,7 +1,7 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { chunksOf } from "../base/chunks.ts";
 import { frameSize, fitToFrame } from "../base/frame-size.ts";
 import type { Rpc } from "./rpc.ts";

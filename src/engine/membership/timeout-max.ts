@@ -1,4 +1,4 @@
-import type { TimeoutMaxStatus } from "../../core/access/timeout-max.ts";
+import type { TimeoutMaxStatus } from "../../core/spec/timeout-max.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { outdatedMembers } from "./feature-gate.ts";
 import type { Members } from "./members.ts";

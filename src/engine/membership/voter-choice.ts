@@ -4,7 +4,7 @@ import { isAlive } from "../../core/membership/precedence.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { directFirst, targetVoters, type Candidate } from "../../core/placement/target-voters.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { clockOffsetMs, clusterTime } from "./cluster-time.ts";
 import type { MemberView } from "./member-view.ts";

@@ -13,8 +13,8 @@ import {
   type WakeStatus,
 } from "../../core/membership/wake.ts";
 import { type Needs, needsKey, needsOf } from "../../core/placement/eligible.ts";
-import { isService } from "../../core/task/kinds.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import { isService } from "../../core/spec/kinds.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { couldRunIfAlive } from "./could-run.ts";
 import type { Members } from "./members.ts";
 

@@ -1,4 +1,4 @@
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { createTimer } from "../base/timer.ts";

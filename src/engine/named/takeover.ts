@@ -1,4 +1,4 @@
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";

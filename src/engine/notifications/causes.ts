@@ -5,7 +5,7 @@ import { isGroup } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Notice } from "../../core/notify/notices.ts";
 import { itemView } from "../../core/pack/item-view.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { hasFailed, ownState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { lagging } from "../groups/availability.ts";

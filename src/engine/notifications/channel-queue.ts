@@ -1,12 +1,12 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
-import type { Receipt } from "../../core/notify/receipt.ts";
 import { ownerRecipient } from "../../core/notify/recipients.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { isQueueChannel } from "../../core/plugin/queue.ts";
-import { backoffMs } from "../../core/retry.ts";
-import { typeKeyOf } from "../../core/task-type/submitted-file.ts";
+import type { Receipt } from "../../core/record/receipt.ts";
+import { typeKeyOf } from "../../core/spec/submitted-file.ts";
+import { backoffMs } from "../../core/task/retry.ts";
 import { Refusal } from "../../ports/courier.ts";
 import { errorMessage } from "../base/session.ts";
 import {

@@ -19,7 +19,7 @@ import { type Notice, summaryId } from "../../core/notify/notices.ts";
 import { accountIn, isOwnerRecipient } from "../../core/notify/recipients.ts";
 import type { SeriesFacts } from "../../core/notify/series.ts";
 import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { NamedIndex } from "../replica/named-index.ts";

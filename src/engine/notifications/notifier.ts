@@ -1,7 +1,7 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { isOwed, lostInMs, noticeId, overdueAt } from "../../core/notify/notices.ts";
 import { addressee, channelOf } from "../../core/notify/recipients.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { chunksOf } from "../base/chunks.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import { errorMessage, startsFrom } from "../base/session.ts";

@@ -9,7 +9,7 @@ import {
   type Receipt,
   receiptField,
   recoveredFields,
-} from "../../core/notify/receipt.ts";
+} from "../../core/record/receipt.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";

@@ -1,7 +1,7 @@
 import { ownerTemplateOf } from "../../core/notify/addresses.ts";
 import { isOwed } from "../../core/notify/notices.ts";
 import { accountIn, subscribedAfter, subscription } from "../../core/notify/recipients.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { currentNotices, type NoticesDeps } from "../query/notifications.ts";
 import { raiseFields, type ReceiptDeps } from "./receipts.ts";
 

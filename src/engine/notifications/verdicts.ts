@@ -2,7 +2,6 @@
 // channel's settings, on the task's log or on earlier deliveries.
 
 import type { TaskId } from "../../core/ids.ts";
-import { receiptOf } from "../../core/notify/receipt.ts";
 import { channelOf, isOwnerRecipient } from "../../core/notify/recipients.ts";
 import {
   judgeFailure,
@@ -11,6 +10,7 @@ import {
   type SeriesPolicy,
 } from "../../core/notify/series.ts";
 import { describeOnlyOwners } from "../../core/notify/view.ts";
+import { receiptOf } from "../../core/record/receipt.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";
 import { type ChannelNodesDeps, serves } from "../membership/channel-nodes.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";

@@ -1,5 +1,5 @@
+import type { TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Run, Runs } from "../execution/runs.ts";

@@ -1,6 +1,6 @@
 import { validTypes } from "../../core/pool/membership.ts";
 import type { PoolView } from "../../core/pool/view.ts";
-import { isPoolOfFile } from "../../core/task-type/submitted-file.ts";
+import { isPoolOfFile } from "../../core/spec/submitted-file.ts";
 import type { NamedGaugeName } from "../../ports/metrics.ts";
 import { poolNames, type PoolViewDeps, showPool } from "./views.ts";
 

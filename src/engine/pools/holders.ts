@@ -2,7 +2,7 @@ import { undefinedIf } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Permit } from "../../core/pool/pool.ts";
 import { type PermitState, permitState } from "../../core/pool/step.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import type { Runs } from "../execution/runs.ts";

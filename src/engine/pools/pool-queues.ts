@@ -1,9 +1,9 @@
 import type { TaskId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { bottleneckOf } from "../../core/placement/fair-share.ts";
+import { createWaiters, type Waiter, type Waiters } from "../../core/placement/pool-waiters.ts";
 import { laneOf, permitRule } from "../../core/pool/membership.ts";
-import { createWaiters, type Waiter, type Waiters } from "../../core/pool/waiters.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { FairShare } from "../dispatch/fair-share.ts";
 import type { StartGate } from "../query/start-gate.ts";

@@ -11,11 +11,11 @@ import {
   strictest,
 } from "../../core/pool/membership.ts";
 import { emptyPool } from "../../core/pool/pool.ts";
-import { formatRate, type PoolRule } from "../../core/pool/rule.ts";
 import type { PoolTableView, PoolTaskView, PoolView } from "../../core/pool/view.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { formatRate, type PoolRule } from "../../core/spec/pool-rule.ts";
 import { maskVariables, runVariables } from "../../core/task-type/run-variables.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Gangs } from "../query/gangs.ts";
 import { type PoolReasonDeps, whyPoolHeld } from "../query/pool-reasons.ts";
 import type { StartGate } from "../query/start-gate.ts";

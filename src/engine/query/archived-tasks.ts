@@ -1,6 +1,6 @@
-import type { Membership } from "../../core/group/progress.ts";
+import { causeOf } from "../../core/causes.ts";
 import { withLaterFields } from "../../core/older-data/archived-task.ts";
-import { causeOf } from "../../core/task/causes.ts";
+import type { Membership } from "../../core/spec/progress.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import {
   comparePositions,

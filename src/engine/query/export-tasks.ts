@@ -1,9 +1,9 @@
 import { limits } from "../../core/limits.ts";
-import { withoutSummary } from "../../core/task/chain.ts";
+import { withoutSummary } from "../../core/record/chain.ts";
+import { withoutHoldings } from "../../core/record/holder.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import type { ExportFilter } from "../../core/task/filter.ts";
-import { withoutHoldings } from "../../core/task/holder.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "../files/blob-text.ts";

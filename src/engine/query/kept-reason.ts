@@ -3,9 +3,9 @@ import { type Needs, suits } from "../../core/placement/eligible.ts";
 import type { Host, TimeLimit } from "../../core/placement/host.ts";
 import { type KeptRoom, mayBackfill } from "../../core/placement/kept-room.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { fitOf, type Room, withoutHold } from "../../core/resources/room.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Replica } from "../replica/replica.ts";
 
 /** The room that a live node has said it keeps, for a task or gang that still waits. */

@@ -1,4 +1,5 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import {
   comparePositions,
   containsText,
@@ -6,7 +7,6 @@ import {
   type TaskFilter,
   type TaskPage,
 } from "../../core/task/filter.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Replica } from "../replica/replica.ts";

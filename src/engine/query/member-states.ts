@@ -1,11 +1,11 @@
 import { assert } from "../../core/errors.ts";
 import type { MemberState, StateOf } from "../../core/group/member-state.ts";
-import type { Active, Progress } from "../../core/group/progress.ts";
 import { type TaskId, taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { LivePack } from "../../core/pack/pack.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import type { LivePack } from "../../core/spec/pack.ts";
+import type { Active, Progress } from "../../core/spec/progress.ts";
 import { claimableInMs } from "../../core/task/claimable-at.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { ProgressBoard } from "../execution/progress.ts";
 import type { Members } from "../membership/members.ts";

@@ -1,7 +1,7 @@
 import { type Notice, noticesOf } from "../../core/notify/notices.ts";
 import { accountIn } from "../../core/notify/recipients.ts";
 import { type NotificationView, toNotificationView } from "../../core/notify/view.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import {
   type ChannelNodesDeps,
   isHeartbeat,

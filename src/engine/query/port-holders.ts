@@ -1,8 +1,8 @@
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
+import { fixedPorts, portResources } from "../../core/resources/ports.ts";
 import { namesWith } from "../../core/resources/room.ts";
-import { fixedPorts, portResources } from "../../core/stream/ports.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 

@@ -1,7 +1,7 @@
+import type { Reason } from "../../core/causes.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { Reason } from "../../core/task/causes.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { currentPreemption, describePreempter } from "../../core/task/preemption.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 

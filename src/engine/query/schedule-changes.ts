@@ -1,6 +1,6 @@
 import { templateHash } from "../../core/schedule/runs.ts";
 import type { TaskTemplate } from "../../core/schedule/schedule.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 

@@ -1,14 +1,14 @@
 // Finds tasks that wait for what their submitters hold. A node cannot see whether a submitter
 // waits for its tasks, so this only explains, and decides nothing.
 
+import type { Reason } from "../../core/causes.ts";
 import { shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { needsKey, needsOf } from "../../core/placement/eligible.ts";
 import { blockersAmong } from "../../core/placement/why.ts";
 import { laneOf, permitRule } from "../../core/pool/membership.ts";
 import { shortageOf, useOf } from "../../core/pool/pool.ts";
-import type { Reason } from "../../core/task/causes.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { workerGroups, type WorkerGroupsDeps } from "../execution/worker-groups.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { NamedIndex } from "../replica/named-index.ts";

@@ -1,13 +1,12 @@
 import { restoredReason } from "../../core/backup/backup.ts";
+import type { Reason, TaskCause } from "../../core/causes.ts";
 import { imageFor } from "../../core/driver/choice.ts";
 import { jobStatusOf } from "../../core/driver/job.ts";
 import { describeFeatures } from "../../core/features.ts";
 import { canExpire, isGang } from "../../core/gang/gang.ts";
 import { openQuestions } from "../../core/group/approval.ts";
 import { groupView } from "../../core/group/counts.ts";
-import { describeDependencies, unended } from "../../core/group/dependency.ts";
 import { isGroup } from "../../core/group/plan.ts";
-import type { Restraint } from "../../core/group/restraint.ts";
 import { describeStatus, groupStatus } from "../../core/group/status.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import type { TaskId } from "../../core/ids.ts";
@@ -15,19 +14,16 @@ import { isSaving } from "../../core/output/checkpoint-paths.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { waitingCause, whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
-import { whyRetrying } from "../../core/retry.ts";
+import { holderOf } from "../../core/record/holder.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
+import { describeDependencies, unended } from "../../core/spec/dependency.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { typeVersionOf, type TaskFiles, submittedFileOf } from "../../core/spec/submitted-file.ts";
 import { runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
-import {
-  typeVersionOf,
-  type TaskFiles,
-  submittedFileOf,
-} from "../../core/task-type/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import type { Reason, TaskCause } from "../../core/task/causes.ts";
-import { holderOf } from "../../core/task/holder.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { Restraint } from "../../core/task/restraint.ts";
+import { whyRetrying } from "../../core/task/retry.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { toTaskView } from "../../core/task/to-view.ts";

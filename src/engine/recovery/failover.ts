@@ -1,12 +1,12 @@
 import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import { traitsOf } from "../../core/record/kind.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { epochOf } from "../../core/task/chain.ts";
-import { traitsOf } from "../../core/task/kind.ts";
 import { givenUp, ownerAwayMs, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";

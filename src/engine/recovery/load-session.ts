@@ -1,7 +1,7 @@
 import { dayOf, gapOf, gapSheet } from "../../core/hours/sheet.ts";
 import { hexOf } from "../../core/ids.ts";
 import { temporaryFrom } from "../../core/membership/temporary.ts";
-import { shortChainsSchema } from "../../core/stored-tables.ts";
+import { shortChainsSchema } from "../../core/store/tables.ts";
 import type { Store } from "../../ports/store.ts";
 import { checkStoredIsolation } from "../access/isolation.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

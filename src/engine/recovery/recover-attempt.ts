@@ -1,15 +1,15 @@
 import type { TaskId } from "../../core/ids.ts";
+import { savesPaths } from "../../core/output/checkpoint-paths.ts";
+import { isClaimedBy, type Outcome, type Value } from "../../core/register/value.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import {
   isOfBoot,
   type JournalEntry,
   type JournalStarting,
   type RunFacts,
-} from "../../core/journal.ts";
-import { savesPaths } from "../../core/output/checkpoint-paths.ts";
-import { decideRecovery, type Recovery, type RunSeen } from "../../core/recovery.ts";
-import { isClaimedBy, type Outcome, type Value } from "../../core/register/value.ts";
+} from "../../core/store/journal.ts";
 import { triesUsed } from "../../core/task/preemption.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import { decideRecovery, type Recovery, type RunSeen } from "../../core/task/recovery.ts";
 import type { DriverFacts } from "../../ports/driver.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

@@ -1,12 +1,12 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { attemptKey, type JournalEntry } from "../../core/journal.ts";
 import { recordDigest } from "../../core/reconcile/digest.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import { traitsOf } from "../../core/record/kind.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { epochOf } from "../../core/task/chain.ts";
+import { attemptKey, type JournalEntry } from "../../core/store/journal.ts";
 import { comparePositions } from "../../core/task/filter.ts";
-import { traitsOf } from "../../core/task/kind.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

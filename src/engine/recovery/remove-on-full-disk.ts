@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { votersOf } from "../../core/task/record.ts";
+import { votersOf } from "../../core/record/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";

@@ -1,5 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { TaskIndex } from "./task-index.ts";
 
 /** A group's claimed members, at any depth. It scans the claimed tasks, which are few. */

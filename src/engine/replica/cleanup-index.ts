@@ -1,8 +1,8 @@
 import { cleanupId } from "../../core/cleanup/cleanup-record.ts";
 import { orderIn } from "../../core/cleanup/order.ts";
 import { detachedId, type Hash, type TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { awaitsResume, type CleanupOrder } from "../../core/register/value.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { GoneNumbers } from "./gone-numbers.ts";
 import type { Replica } from "./replica.ts";
 

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { type GoneIntervals, hasGone, addGone } from "../../core/register/gone.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 
 type TaskNumber = Pick<TaskRecord, "origin" | "boot" | "seq">;

@@ -1,9 +1,9 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeRecord, recordBytes, type RecordWarnings } from "../../core/peer/record-size.ts";
-import { epochOf } from "../../core/task/chain.ts";
-import { extensionFields } from "../../core/task/extension-fields.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import { extensionFields } from "../../core/record/extension-fields.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Resettable } from "../base/lifecycle.ts";
 import type { Replica } from "./replica.ts";
 

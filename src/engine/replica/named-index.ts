@@ -1,8 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
 import type { NamedKind, NamedValues } from "../../core/named/values.ts";
-import { recordKindOf } from "../../core/task/kind.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { recordKindOf } from "../../core/record/kind.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 
 /** A named record that exists, as it is on this node's disk. */
 export interface NamedEntry<K extends NamedKind> {

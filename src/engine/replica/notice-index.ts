@@ -8,15 +8,15 @@ import {
   noFacts,
   noticesOf,
 } from "../../core/notify/notices.ts";
-import { receiptsIn, recoveredBy } from "../../core/notify/receipt.ts";
 import { publicError } from "../../core/notify/recipients.ts";
+import { endedElsewhere } from "../../core/record/imported.ts";
+import { receiptsIn, recoveredBy } from "../../core/record/receipt.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import type { Watch } from "../../core/schedule/trouble.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
-import { typeKeyOf } from "../../core/task-type/submitted-file.ts";
-import { endedElsewhere } from "../../core/task/imported.ts";
+import { typeKeyOf } from "../../core/spec/submitted-file.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { NamedIndex } from "./named-index.ts";
 

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { recordDigest } from "../../core/reconcile/digest.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { fitToFrame } from "../base/frame-size.ts";
 import type { EnginePorts } from "../base/ports.ts";
 

@@ -1,8 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { newestAttempts } from "../../core/task/attempts.ts";
-import { traitsOf } from "../../core/task/kind.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { newestAttempts } from "../../core/record/attempts.ts";
+import { traitsOf } from "../../core/record/kind.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Store, StoreOperation, WriteOptions } from "../../ports/store.ts";
 import { keptWith } from "./continued-by.ts";
 import { resolveId, type TaskReference } from "./resolve-id.ts";

@@ -1,4 +1,4 @@
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Replica } from "./replica.ts";
 
 /** The outermost unfinished group that the task belongs to, or else the task itself. */

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { addCount } from "../../core/stats/histogram.ts";
 import { comparePositions } from "../../core/task/filter.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { createIdGroups, type IdGroups } from "./id-groups.ts";
 import { Columns } from "./rows/columns.ts";
 import { type RowList, SlotList } from "./rows/row-list.ts";

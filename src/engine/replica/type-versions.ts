@@ -1,6 +1,6 @@
 import type { Hash } from "../../core/ids.ts";
 import type { StoredType } from "../../core/named/values.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Types } from "../../ports/types.ts";
 import { clusterEntry } from "./cluster-types.ts";

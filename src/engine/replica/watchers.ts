@@ -1,5 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 
 /** Subscriptions to the records of individual tasks. */
 export interface Watchers {

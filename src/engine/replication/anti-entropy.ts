@@ -8,8 +8,8 @@ import {
   type Differences,
 } from "../../core/reconcile/comparison.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
-import { backoffMs } from "../../core/retry.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { backoffMs } from "../../core/task/retry.ts";
 import { syncTokens } from "../access/token-sync.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

@@ -1,7 +1,7 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { applyDelta } from "../../core/peer/delta-between.ts";
 import type { BroadcastFrame } from "../../core/peer/message.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { errorMessage } from "../base/session.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";

@@ -1,6 +1,6 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { ballotZero, compareBallots } from "../../core/register/value.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import type { Votes } from "../consensus/votes.ts";

@@ -1,8 +1,8 @@
 import { supports } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { recordKindOf } from "../../core/record/kind.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { recordKindOf } from "../../core/task/kind.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";

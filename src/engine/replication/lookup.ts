@@ -1,9 +1,9 @@
 import type { Viewpoint } from "../../core/access/owner.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { findDependency } from "../../core/group/dependency.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { findDependency } from "../../core/spec/dependency.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertLoaded, storeUnavailable, type Session } from "../base/session.ts";
 import type { Following } from "../membership/following.ts";

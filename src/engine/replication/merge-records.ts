@@ -1,10 +1,10 @@
 import { BlanketError } from "../../core/errors.ts";
 import { detachedId, type TaskId } from "../../core/ids.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
+import { isNewer } from "../../core/record/extension-fields.ts";
+import { joinRecords } from "../../core/record/join.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { isNewer } from "../../core/task/extension-fields.ts";
-import { joinRecords } from "../../core/task/join.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { StoreOperation, WriteOptions } from "../../ports/store.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertLoaded, canSettle, type Session } from "../base/session.ts";

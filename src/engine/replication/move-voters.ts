@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { epochOf } from "../../core/task/chain.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import { seedVoters } from "../files/seed-voters.ts";

@@ -5,7 +5,7 @@ import { deltaBetween } from "../../core/peer/delta-between.ts";
 import type { Delta } from "../../core/peer/delta.ts";
 import { isSlow, lagOf, afterGrace } from "../../core/peer/lag.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { frameSize } from "../base/frame-size.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

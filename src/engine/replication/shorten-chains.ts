@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { isLong, shortened } from "../../core/task/chain.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { isLong, shortened } from "../../core/record/chain.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage, isCaughtUp, type Session } from "../base/session.ts";

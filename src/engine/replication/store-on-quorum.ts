@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EngineOptions } from "../base/ports.ts";

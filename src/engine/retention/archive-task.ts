@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { holdersOf } from "../../core/task/holder.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { holdersOf } from "../../core/record/holder.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { exportedTask } from "../query/export-tasks.ts";

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
-import { epochOf } from "../../core/task/chain.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import { chunksOf } from "../base/chunks.ts";
 import { type KeyedQueue, createKeyedQueue } from "../base/keyed-queue.ts";

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { leavesAt } from "../../core/task/leaves-at.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import type { ExpiryTime } from "../membership/cluster-time.ts";

@@ -3,6 +3,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
 import { withMissedNotice } from "../../core/notify/notices.ts";
 import { hasTags, needsOf } from "../../core/placement/eligible.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { isStopping } from "../../core/register/value.ts";
 import { pinnedNode, runId } from "../../core/schedule/runs.ts";
 import {
@@ -22,7 +23,6 @@ import {
   withClockCorrected,
 } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { errorMessage } from "../base/session.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import type { Replica } from "../replica/replica.ts";

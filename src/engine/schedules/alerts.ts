@@ -1,10 +1,10 @@
 // Which channels a schedule alerts. Default channels are looked up each time and never stored in
 // the schedule, so that a change of the nodes' configuration reaches all schedules.
 
-import { defaultEvents, type NotifyRule, toNotifyView } from "../../core/notify/rule.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import type { AlertsView } from "../../core/schedule/view.ts";
-import { requiring, type TaskSpec } from "../../core/task/spec.ts";
+import { defaultEvents, type NotifyRule, toNotifyView } from "../../core/spec/notify-rule.ts";
+import { requiring, type TaskSpec } from "../../core/spec/spec.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import {
   type ChannelNodesDeps,

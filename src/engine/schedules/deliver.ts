@@ -1,7 +1,7 @@
 import { valueIn } from "../../core/named/named.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { runId, runRecords } from "../../core/schedule/runs.ts";
 import type { Outbox } from "../../core/schedule/schedule.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";

@@ -7,7 +7,7 @@ import {
   type ScheduleDefinition,
   type TaskTemplate,
 } from "../../core/schedule/schedule.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Members } from "../membership/members.ts";
 
 /**

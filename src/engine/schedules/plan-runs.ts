@@ -7,6 +7,7 @@ import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import { hasTags, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { runId, templateHash, uncheckedSpec } from "../../core/schedule/runs.ts";
 import {
   isAlways,
@@ -14,9 +15,8 @@ import {
   type PlannedRun,
   type Schedule,
 } from "../../core/schedule/schedule.ts";
-import { offersType } from "../../core/task-type/submitted-file.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { requiring, type TaskSpec } from "../../core/task/spec.ts";
+import { requiring, type TaskSpec } from "../../core/spec/spec.ts";
+import { offersType } from "../../core/spec/submitted-file.ts";
 import { underRights } from "../access/task-rights.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

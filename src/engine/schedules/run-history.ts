@@ -1,8 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { newestFirst } from "../../core/schedule/kept-runs.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { correctedTime } from "../../core/membership/clocks.ts";
 import { namedId } from "../../core/named/named.ts";
-import { votersOf } from "../../core/task/record.ts";
+import { votersOf } from "../../core/record/record.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

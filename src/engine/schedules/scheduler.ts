@@ -1,8 +1,8 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
-import { epochOf } from "../../core/task/chain.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { createPeriodic, type Loop, type Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage, isCaughtUp, type Session } from "../base/session.ts";

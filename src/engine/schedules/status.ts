@@ -1,6 +1,7 @@
 import { restoredReason } from "../../core/backup/backup.ts";
 import { limits } from "../../core/limits.ts";
 import { hasTags } from "../../core/placement/eligible.ts";
+import { votersOf } from "../../core/record/record.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { restartTimes } from "../../core/schedule/always.ts";
 import {
@@ -13,7 +14,6 @@ import {
 import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import type { Trouble } from "../../core/schedule/trouble.ts";
 import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
-import { votersOf } from "../../core/task/record.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { entryOfTask } from "../files/submitted-files.ts";

@@ -3,6 +3,7 @@ import { type NodeId, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { olderCause } from "../../core/older-data/reason-sentences.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { quorum } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { hasTicks, isAlways, type Schedule } from "../../core/schedule/schedule.ts";
@@ -17,7 +18,6 @@ import {
   startGraceMs,
   type Trouble,
 } from "../../core/schedule/trouble.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { isCaughtUp } from "../base/session.ts";
 import { wakeGraceMs } from "../membership/wakeable.ts";
 import type { TaskPresenter } from "../query/task-view.ts";

@@ -2,7 +2,7 @@ import { errnoOf } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { namedId } from "../../core/named/named.ts";
 import { alarmReceipt } from "../../core/notify/alarms.ts";
-import { receiptOf } from "../../core/notify/receipt.ts";
+import { receiptOf } from "../../core/record/receipt.ts";
 import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { settleMs, startGraceMs, type Trouble, type Watch } from "../../core/schedule/trouble.ts";

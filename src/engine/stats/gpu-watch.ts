@@ -8,11 +8,11 @@ import { identifyCards, renumberedCards, workingCard } from "../../core/gpu/iden
 import type { SmiCard } from "../../core/gpu/smi.ts";
 import type { GpuUse } from "../../core/gpu/view.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { GpuCard } from "../../core/resources/gpus.ts";
 import { amountOf } from "../../core/resources/resources.ts";
 import { noCapacity } from "../../core/resources/room.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { GpuReading } from "../../ports/gpus.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

@@ -1,10 +1,10 @@
 import type { GpuReport, GpusView, GpuTaskView, GpuView } from "../../core/gpu/view.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { Member } from "../../core/membership/member.ts";
 import { amountOf, gpuShareOf, wholeGpu } from "../../core/resources/resources.ts";
 import { heldCards } from "../../core/resources/room.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Workers } from "../execution/workers.ts";

@@ -1,11 +1,11 @@
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { traitsOf } from "../../core/record/kind.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { countChange, countTimes, type TaskTimes } from "../../core/stats/count-record.ts";
 import { createTimeline, readTimelines, tidy, type Timeline } from "../../core/stats/timeline.ts";
 import type { StatsQuery, StatsView } from "../../core/stats/view.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
-import { traitsOf } from "../../core/task/kind.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 /**

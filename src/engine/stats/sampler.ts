@@ -1,6 +1,6 @@
 import type { UsagePoint } from "../../core/resources/history.ts";
-import { totalGpuUse } from "../../core/resources/usage-view.ts";
 import type { LiveUsage } from "../../core/resources/usage.ts";
+import { totalGpuUse } from "../../core/task/usage-view.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { createTimer } from "../base/timer.ts";

@@ -2,15 +2,15 @@ import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import {
   historyName,
   parseHistory,
   thinHistory,
   type UsagePoint,
 } from "../../core/resources/history.ts";
-import type { AttemptUsageView, UsageHistoryView } from "../../core/resources/usage-view.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { AttemptUsageView, UsageHistoryView } from "../../core/task/usage-view.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
 import { createResultFiles, type ResultFilesDeps } from "../files/result-files.ts";
 import { decodeText } from "../logs/lines.ts";

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { RunUsage } from "../../core/resources/usage-view.ts";
 import type { LiveUsage } from "../../core/resources/usage.ts";
 import { sleep } from "../../core/sleep.ts";
+import type { RunUsage } from "../../core/task/usage-view.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import { isWithKeeper, type Run, type Runs } from "../execution/runs.ts";

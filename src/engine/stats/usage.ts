@@ -6,7 +6,7 @@ import type {
   TaskGpuView,
   TaskUsageView,
   UsageView,
-} from "../../core/resources/usage-view.ts";
+} from "../../core/task/usage-view.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";

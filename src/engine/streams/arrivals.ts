@@ -4,7 +4,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import { defaultSize, detachedLabel } from "../../core/stream/request.ts";
-import { callerProblem } from "../../core/task/caller-process.ts";
+import { callerProblem } from "../../core/task-type/caller-process.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callerVariables } from "../execution/caller-environment.ts";
 import type { Run, Runs } from "../execution/runs.ts";

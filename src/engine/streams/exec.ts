@@ -3,15 +3,15 @@
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { assertNotPack } from "../../core/pack/refusals.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { reservesAny } from "../../core/resources/ledger.ts";
+import { sealedEnvironmentOf } from "../../core/spec/file-reference.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import { execPrefix, type StreamRequest } from "../../core/stream/request.ts";
 import { type ShellPlaces, withoutVariables } from "../../core/stream/shell-variables.ts";
 import { readSignal, signalScript } from "../../core/stream/signals.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
-import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import { takesFunctions } from "../../core/task/sealed-environment.ts";
 import type { Driver, DriverRequest } from "../../ports/driver.ts";
 import type { RunStream } from "../../ports/runner.ts";

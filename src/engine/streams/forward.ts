@@ -2,8 +2,8 @@
 
 import { BlanketError } from "../../core/errors.ts";
 import { shortIdDigits } from "../../core/ids.ts";
+import { portNumberOf } from "../../core/resources/ports.ts";
 import type { Frame, Link } from "../../core/stream/frames.ts";
-import { portNumberOf } from "../../core/stream/ports.ts";
 import type { TaskPort } from "../../ports/sockets.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { accountOf } from "../execution/person.ts";

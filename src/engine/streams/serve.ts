@@ -2,12 +2,12 @@
 
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { Frame, Link, OpenFrame } from "../../core/stream/frames.ts";
 import type { StreamRequest } from "../../core/stream/request.ts";
 import { typeToRun } from "../../core/task-type/run-variables.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Driver } from "../../ports/driver.ts";
 import { assertReady } from "../base/session.ts";

@@ -1,13 +1,16 @@
 // Checks a submitted file, at its submission and whenever it is planned again.
 
+import { BlanketError } from "../../core/errors.ts";
+import { declaredRule, validTypes, assertPoolKnown } from "../../core/pool/membership.ts";
 import {
   needsAdmin,
   keyRefusal,
   storedKeyRefusal,
   withOwnPools,
-} from "../../core/access/file-rights.ts";
-import { BlanketError } from "../../core/errors.ts";
-import { declaredRule, validTypes, assertPoolKnown } from "../../core/pool/membership.ts";
+} from "../../core/rights/file-rights.ts";
+import { sealedEnvironmentOf } from "../../core/spec/file-reference.ts";
+import { type TaskSpec, requiring, featuresOfFiles } from "../../core/spec/spec.ts";
+import type { PlainSubmission, CheckContext } from "../../core/spec/submission.ts";
 import {
   authorOf,
   withoutFileParts,
@@ -17,13 +20,10 @@ import {
   runTypeName,
   submittedIncludesDirectory,
   versionOfFile,
-} from "../../core/task-type/submitted-file.ts";
+} from "../../core/spec/submitted-file.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import { sealedEnvironmentOf } from "../../core/task/file-reference.ts";
 import { tooStrictToSeal } from "../../core/task/sealed-environment.ts";
-import { type TaskSpec, requiring, featuresOfFiles } from "../../core/task/spec.ts";
-import type { PlainSubmission, CheckContext } from "../../core/task/submission.ts";
 import { type SubmittedFileDeps, readSubmittedFile } from "../files/submitted-files.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import { type PinPlanDeps, pinsFor, nodeWithType } from "./pin-plan.ts";

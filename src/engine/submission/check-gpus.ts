@@ -3,7 +3,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { isGang } from "../../core/gang/gang.ts";
 import { gpuOptionIn } from "../../core/resources/gpu-options.ts";
 import { amountText, gpuThousandthsOf, wholeGpu } from "../../core/resources/resources.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { gpuCapOf } from "../membership/gpu-cap.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";

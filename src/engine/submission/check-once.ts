@@ -1,6 +1,6 @@
 import { canonicalText } from "../../core/canonical.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { checkSubmission } from "../../core/task-type/environment.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { CheckStep } from "./plan-step.ts";
 

@@ -1,6 +1,6 @@
 import { personOf } from "../../core/access/person.ts";
 import { personRefusal } from "../../core/driver/accounts.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { specsWithin } from "./specs-within.ts";
 

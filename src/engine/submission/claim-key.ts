@@ -1,9 +1,9 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { type TaskRecord, startingFiles } from "../../core/record/record.ts";
 import type { Request } from "../../core/register/messages.ts";
 import type { ProposalResult } from "../../core/register/proposal.ts";
 import { sleep } from "../../core/sleep.ts";
-import { type TaskRecord, startingFiles } from "../../core/task/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

@@ -1,12 +1,12 @@
 import { assert, BlanketError } from "../../core/errors.ts";
 import { taskIdOf, type NodeId, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { checkpointFiles } from "../../core/output/checkpoint.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
+import { checkpointFiles } from "../../core/spec/checkpoint.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

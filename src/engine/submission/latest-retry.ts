@@ -1,7 +1,7 @@
-import type { Dependency } from "../../core/group/dependency.ts";
 import { inputsDirectory, isInputFile, variablePrefix } from "../../core/group/plan.ts";
 import { awaitedRound } from "../../core/group/reopen.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { Dependency } from "../../core/spec/dependency.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Replica } from "../replica/replica.ts";
 
 /** The newest retry of a dependency that is still awaited, or else the dependency itself. */

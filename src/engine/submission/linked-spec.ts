@@ -2,12 +2,6 @@ import { submitterNames, type Person } from "../../core/access/owner.ts";
 import { checkedAs, runsAs, withPerson } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { packsFeature } from "../../core/features.ts";
-import type { ArrayRequest, ArraySpec } from "../../core/group/array.ts";
-import {
-  type Dependency,
-  type DependencyRequest,
-  inputNames,
-} from "../../core/group/dependency.ts";
 import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
 import { invalidArray } from "../../core/group/item-text.ts";
@@ -20,16 +14,18 @@ import {
   arrayPlan,
 } from "../../core/group/plan.ts";
 import { awaitedRound } from "../../core/group/reopen.ts";
-import { checkUploadPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
+import { checkUploadPath } from "../../core/output/upload-path.ts";
 import { assertPackable } from "../../core/pack/refusals.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
+import type { ArrayRequest, ArraySpec } from "../../core/spec/array.ts";
+import { type Dependency, type DependencyRequest, inputNames } from "../../core/spec/dependency.ts";
+import { formatFileList, type FileReference } from "../../core/spec/file-reference.ts";
+import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/spec/spec.ts";
+import type { PlainSubmission, Submission } from "../../core/spec/submission.ts";
+import { isSubmittedType, stemOf } from "../../core/spec/submitted-file.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
-import { isSubmittedType, stemOf } from "../../core/task-type/submitted-file.ts";
-import { formatFileList, type FileReference } from "../../core/task/file-reference.ts";
-import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/task/spec.ts";
-import type { PlainSubmission, Submission } from "../../core/task/submission.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { nodesWithAccount } from "../execution/absent-accounts.ts";

@@ -3,10 +3,10 @@
 import { runsAs } from "../../core/access/person.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import type { LocalDirectory } from "../../core/task/file-reference.ts";
-import { directoryNeed, hasSameInode, isOtherCopy } from "../../core/task/local-directory.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
-import type { QueuedSubmission } from "../../core/task/submission.ts";
+import { directoryNeed, hasSameInode, isOtherCopy } from "../../core/placement/local-directory.ts";
+import type { LocalDirectory } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { lookAtDirectory } from "../execution/person.ts";
 import type { Members } from "../membership/members.ts";

@@ -1,8 +1,8 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { AcceptedDraft } from "../../core/peer/rpc.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { compareBallots, quorum } from "../../core/register/value.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import type { KeyVoters, KeySpace } from "../consensus/key-space.ts";

@@ -1,4 +1,4 @@
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Members } from "../membership/members.ts";

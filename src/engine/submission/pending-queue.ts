@@ -1,5 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";

@@ -6,18 +6,16 @@ import { mayBeTable } from "../../core/group/item-file.ts";
 import { accepted } from "../../core/group/member-records.ts";
 import { type PlanStep, variablePrefix } from "../../core/group/plan.ts";
 import { ownRule, ruleOf, withPool } from "../../core/pool/membership.ts";
-import type { PoolRule } from "../../core/pool/rule.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
-import { type Environment, mergedEnvironment } from "../../core/task-type/environment.ts";
-import type { Step, StepOverrides, TaskType } from "../../core/task-type/task-type.ts";
+import type { PoolRule } from "../../core/spec/pool-rule.ts";
 import {
   isSensor,
   requiring,
   type RetryPolicy,
   type TaskSpec,
   withOptionsApplied,
-} from "../../core/task/spec.ts";
-import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
+} from "../../core/spec/spec.ts";
+import type { CheckContext, PlainSubmission } from "../../core/spec/submission.ts";
 import {
   changeUserFields,
   featuresOfFields,
@@ -25,7 +23,9 @@ import {
   pickUserFields,
   type UserFields,
   withoutGroupFields,
-} from "../../core/task/user-fields.ts";
+} from "../../core/spec/user-fields.ts";
+import { type Environment, mergedEnvironment } from "../../core/task-type/environment.ts";
+import type { Step, StepOverrides, TaskType } from "../../core/task-type/task-type.ts";
 
 /** A submission of a workflow, and its spec before it has a plan. */
 export interface Run {

@@ -1,11 +1,11 @@
 // What a submission does for the steps that have `uses`.
 
 import { BlanketError } from "../../core/errors.ts";
-import { placeholdersIn } from "../../core/group/step-controls.ts";
 import { requireFiles } from "../../core/group/uses.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { BlobDeps } from "../files/require-blob.ts";
 import { readIndex } from "../files/run-files.ts";
 import { entryOfTask } from "../files/submitted-files.ts";

@@ -11,10 +11,10 @@ import {
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, assignedIn, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { assertPackable } from "../../core/pack/refusals.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import { requiring, type TaskSpec } from "../../core/spec/spec.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { storeText } from "../files/blob-text.ts";
 import { pinPlan, type PinPlanDeps, pinsFor } from "./pin-plan.ts";
 import { type CheckStep, planStep, type Run, type StepInRun } from "./plan-step.ts";

@@ -1,5 +1,5 @@
 import type { Plan } from "../../core/group/plan.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
 

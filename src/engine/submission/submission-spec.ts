@@ -1,8 +1,6 @@
-import { pluginRefusal, asCallersChoice } from "../../core/access/file-rights.ts";
 import type { Person } from "../../core/access/owner.ts";
 import { canonicalText } from "../../core/canonical.ts";
 import { driverFor, featuresOfContainer, rootRefusal } from "../../core/driver/accounts.ts";
-import { assertDriverFits } from "../../core/driver/check-choice.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature, submittedFilesFeature } from "../../core/features.ts";
@@ -11,30 +9,32 @@ import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
 import { pickGpuOptions, withImpliedGpu } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
-import { withSealedDriver } from "../../core/stream/options.ts";
-import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
-import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
-import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import { noSuchType } from "../../core/task-type/type-name.ts";
-import { undated } from "../../core/task/file-reference.ts";
-import type { RetentionRule } from "../../core/task/retention.ts";
-import { tooStrictToSeal } from "../../core/task/sealed-environment.ts";
+import { pluginRefusal, asCallersChoice } from "../../core/rights/file-rights.ts";
+import { assertDriverFits } from "../../core/spec/check-driver.ts";
+import { undated } from "../../core/spec/file-reference.ts";
+import type { RetentionRule } from "../../core/spec/retention.ts";
 import {
   featuresOfFiles,
   withRequirements,
   specSizeBytes,
   type TaskSpec,
   withOptionsApplied,
-} from "../../core/task/spec.ts";
-import type { CheckContext, Submission } from "../../core/task/submission.ts";
+} from "../../core/spec/spec.ts";
+import { withSealedDriver } from "../../core/spec/stream-options.ts";
+import type { CheckContext, Submission } from "../../core/spec/submission.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
+import { noSuchType } from "../../core/spec/type-name.ts";
 import {
   mergeLabels,
   pickUserFields,
   type UserFields,
   withoutTimes,
   featuresOfFields,
-} from "../../core/task/user-fields.ts";
+} from "../../core/spec/user-fields.ts";
+import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
+import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
+import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import { tooStrictToSeal } from "../../core/task/sealed-environment.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 
 interface SubmissionSpecDeps {

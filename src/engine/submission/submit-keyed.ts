@@ -1,11 +1,11 @@
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
-import type { Checkpoint } from "../../core/output/checkpoint.ts";
 import { assertSendable } from "../../core/peer/record-size.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { sleep } from "../../core/sleep.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
-import type { Submission } from "../../core/task/submission.ts";
+import type { Checkpoint } from "../../core/spec/checkpoint.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import type { Submission } from "../../core/spec/submission.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";

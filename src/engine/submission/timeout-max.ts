@@ -1,19 +1,19 @@
-// Gives tasks the limit of `timeout_max`. `core/access/timeout-max.ts` says what it does to them.
+// Gives tasks the limit of `timeout_max`. `core/spec/timeout-max.ts` says what it does to them.
 
-import { assertFileTimeouts } from "../../core/access/file-timeouts.ts";
 import type { Rights } from "../../core/access/owner.ts";
-import { isAdmin } from "../../core/access/privacy.ts";
+import { formatDuration } from "../../core/duration.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { assertFileTimeouts } from "../../core/rights/file-timeouts.ts";
+import { isAdmin } from "../../core/rights/privacy.ts";
+import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import {
   assertTimeoutAllowed,
   boundedTimeout,
   extendedTo,
   withTimeoutMax,
-} from "../../core/access/timeout-max.ts";
-import { formatDuration } from "../../core/duration.ts";
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+} from "../../core/spec/timeout-max.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import { isSensor, type TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { typeOfTask } from "../execution/wall-time.ts";
 import { entryOfTask } from "../files/submitted-files.ts";

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Revisions } from "../../core/register/revision.ts";
 import { sleep } from "../../core/sleep.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import type { StartGate } from "../query/start-gate.ts";

@@ -1,10 +1,10 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { assertSendable } from "../../core/peer/record-size.ts";
-import { expiryOf } from "../../core/placement/expiry.ts";
+import { type TaskRecord, withSpec } from "../../core/record/record.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { assertRevision, type Revisions } from "../../core/register/revision.ts";
-import { type TaskRecord, withSpec } from "../../core/task/record.ts";
+import { expiryOf } from "../../core/task/expiry.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { ChangeResult, ChangeRequest, Decisions } from "../consensus/decisions.ts";
 import type { Picker } from "../dispatch/picker.ts";

@@ -1,14 +1,14 @@
 import { BlanketError } from "../../core/errors.ts";
 import { checkpointFilesFeature } from "../../core/features.ts";
+import { epochOf } from "../../core/record/chain.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import {
   checkpointFiles,
   inCheckpointTerms,
   keptCheckpointFiles,
-} from "../../core/output/checkpoint.ts";
-import { epochOf } from "../../core/task/chain.ts";
-import { savesCheckpointFiles } from "../../core/task/kinds.ts";
-import { type TaskRecord, votersOf } from "../../core/task/record.ts";
-import { withRequirements } from "../../core/task/spec.ts";
+} from "../../core/spec/checkpoint.ts";
+import { savesCheckpointFiles } from "../../core/spec/kinds.ts";
+import { withRequirements } from "../../core/spec/spec.ts";
 import type { StoredBlob } from "../../ports/files.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";

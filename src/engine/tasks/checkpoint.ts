@@ -1,10 +1,10 @@
 import { BlanketError } from "../../core/errors.ts";
-import { attemptKey } from "../../core/journal.ts";
-import { nextCheckpoint } from "../../core/output/checkpoint.ts";
 import { assertNotPack } from "../../core/pack/refusals.ts";
 import type { NodeRequest } from "../../core/peer/rpc.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { nextCheckpoint } from "../../core/spec/checkpoint.ts";
+import { attemptKey } from "../../core/store/journal.ts";
 import type { Secrets } from "../access/secrets.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

@@ -1,27 +1,27 @@
 import { withChanger, withEditor } from "../../core/access/caller.ts";
 import type { Changer } from "../../core/access/owner.ts";
-import { isAdmin } from "../../core/access/privacy.ts";
-import { changesWhatRuns } from "../../core/access/restriction.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
 import { answered } from "../../core/group/approval.ts";
 import { isGroup, arrayPlan } from "../../core/group/plan.ts";
-import type { Approval } from "../../core/group/progress.ts";
 import { hexOf, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { assertNotPack, assertPackable } from "../../core/pack/refusals.ts";
 import { assertPoolKnown, cannotLeavePool, ownRule, withPool } from "../../core/pool/membership.ts";
+import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Command } from "../../core/register/commands.ts";
 import type { Revisions } from "../../core/register/revision.ts";
 import type { ClaimedValue, Content, OpenValue } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { isAdmin } from "../../core/rights/privacy.ts";
+import { changesWhatRuns } from "../../core/rights/restriction.ts";
+import type { Approval } from "../../core/spec/progress.ts";
+import { requiring, specHash, type TaskSpec } from "../../core/spec/spec.ts";
 import {
   assertKeepsMembers,
   changedFields,
   editSpec,
   type TaskEdit,
 } from "../../core/task/edit.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { requiring, specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import { underRights } from "../access/task-rights.ts";
 import { createKeyedQueue, type KeyedQueue } from "../base/keyed-queue.ts";

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { RunEnd } from "../../core/journal.ts";
-import { outcomeOf } from "../../core/retry.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import type { RunEnd } from "../../core/store/journal.ts";
+import { outcomeOf } from "../../core/task/retry.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { ReportedOutcome } from "../../ports/control/external-workers.ts";
 import { assertReady, type Session } from "../base/session.ts";

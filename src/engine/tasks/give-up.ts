@@ -1,9 +1,9 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { Revisions } from "../../core/register/revision.ts";
 import { givenUp } from "../../core/task/lost-owner.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import type { StartGate } from "../query/start-gate.ts";

@@ -1,9 +1,9 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
+import { holderOf, withoutHoldings } from "../../core/record/holder.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { ImportedTaskBody } from "../../core/task/exported-task.ts";
-import { holderOf, withoutHoldings } from "../../core/task/holder.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
 import type { PackedAttempt } from "../../ports/control/export-import.ts";
 import type { OutputsFormat, StoredBlob } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

@@ -1,11 +1,11 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId, idOfKey, type TaskId } from "../../core/ids.ts";
-import { type Checkpoint, passedOn } from "../../core/output/checkpoint.ts";
+import { type TaskRecord, startingFiles } from "../../core/record/record.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
+import { type Checkpoint, passedOn } from "../../core/spec/checkpoint.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { importObstacle } from "../../core/task/exported-task.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
-import { type TaskRecord, startingFiles } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
 import type { ImportedUpload } from "../../ports/control/export-import.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";

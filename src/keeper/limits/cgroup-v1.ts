@@ -1,8 +1,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
+import type { Reason } from "../../core/causes.ts";
 import { machineOutOfMemory, outOfMemory } from "../../core/resources/breach.ts";
-import type { Reason } from "../../core/task/causes.ts";
 import { codeOf, errorCode } from "../error-code.ts";
 import { cpuQuota, pidsMax, readCount, removeCgroup, writeSetting } from "./cgroup-files.ts";
 import type { Confinement, Guard, OnKills } from "./guard.ts";

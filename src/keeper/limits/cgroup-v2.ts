@@ -1,9 +1,9 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
+import type { Reason } from "../../core/causes.ts";
 import { machineOutOfMemory, outOfMemory } from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
-import type { Reason } from "../../core/task/causes.ts";
 import { codeOf } from "../error-code.ts";
 import { readProc } from "../process/processes.ts";
 import { cpuQuota, pidsMax, readCount, removeCgroup, writeSetting } from "./cgroup-files.ts";

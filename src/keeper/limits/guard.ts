@@ -1,6 +1,6 @@
 import type { CgroupPaths } from "../../contract/keeper/own-cgroups.ts";
+import type { Reason } from "../../core/causes.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
-import type { Reason } from "../../core/task/causes.ts";
 
 /** The journaled terms of a run with limits. */
 export interface Confinement {

@@ -3,10 +3,10 @@
 import { closeSync, constants, openSync, readSync } from "node:fs";
 import { basename } from "node:path";
 
+import type { Reason } from "../../core/causes.ts";
 import { maskText } from "../../core/log/masker.ts";
 import { killedExitCode, oomNotice } from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
-import type { Reason } from "../../core/task/causes.ts";
 import { codeOf } from "../error-code.ts";
 import type { Run } from "../run.ts";
 import type { OnKills, OomKills, Victim } from "./guard.ts";

@@ -1,7 +1,7 @@
 import type { ProcessStat } from "../../contract/proc/stat.ts";
+import type { Reason } from "../../core/causes.ts";
 import { outOfMemory } from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
-import type { Reason } from "../../core/task/causes.ts";
 import { isStill, nameOf, signal } from "../process/processes.ts";
 import { residentBytes, unreclaimableBytes } from "../usage/process-memory.ts";
 import type { Guard, OnKills, Victim } from "./guard.ts";

@@ -1,8 +1,8 @@
 import { existsSync, openSync, writeSync } from "node:fs";
 
 import { isLive, type ProcessStat } from "../../contract/proc/stat.ts";
+import type { Reason } from "../../core/causes.ts";
 import { outOfMemory, pidsLimitReached } from "../../core/resources/breach.ts";
-import type { Reason } from "../../core/task/causes.ts";
 import { codeOf } from "../error-code.ts";
 import { readCount } from "../limits/cgroup-files.ts";
 import { v1KillReason } from "../limits/cgroup-v1.ts";

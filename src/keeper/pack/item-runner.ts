@@ -1,10 +1,9 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 
 import type { ProcessStat } from "../../contract/proc/stat.ts";
-import type { RunEnd } from "../../core/journal.ts";
+import type { Reason } from "../../core/causes.ts";
 import { limits } from "../../core/limits.ts";
 import type { ItemDetails, Manifest } from "../../core/pack/report.ts";
-import { outcomeOf } from "../../core/retry.ts";
 import { graceRanOut } from "../../core/stop/grace.ts";
 import {
   advanceStop,
@@ -13,7 +12,8 @@ import {
   limitStop,
   type StopDeps,
 } from "../../core/stop/stop.ts";
-import type { Reason } from "../../core/task/causes.ts";
+import type { RunEnd } from "../../core/store/journal.ts";
+import { outcomeOf } from "../../core/task/retry.ts";
 import { describe } from "../process/describe.ts";
 import { nameOf, signal } from "../process/processes.ts";
 import type { Command } from "../process/spawner.ts";

@@ -5,7 +5,6 @@ import { openSync, readFileSync, unlinkSync } from "node:fs";
 
 import { formsToMask, maskText } from "../../core/log/masker.ts";
 import { resultFileName } from "../../core/output/result.ts";
-import { itemCodes } from "../../core/pack/pack.ts";
 import {
   type EndLine,
   type HeadLine,
@@ -15,7 +14,8 @@ import {
   reportName,
   shieldPrefix,
 } from "../../core/pack/report.ts";
-import { nextAttempt } from "../../core/retry.ts";
+import { itemCodes } from "../../core/spec/pack.ts";
+import { nextAttempt } from "../../core/task/retry.ts";
 import { type Confinement, confinementVariable } from "../limits/guard.ts";
 import { createPipeCalls } from "../output/pipe-calls.ts";
 import { createChildren } from "./children.ts";

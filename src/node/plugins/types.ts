@@ -1,5 +1,5 @@
+import { isTypeName } from "../../core/spec/type-name.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import { isTypeName } from "../../core/task-type/type-name.ts";
 import type { Types } from "../../ports/types.ts";
 
 /** The task types that driver plug-ins offer. They stay while their plug-in restarts. */

@@ -4,7 +4,7 @@ import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError, errorKinds, type ErrorCode, type ErrorKind } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { queueChannel, queueKey } from "../../core/plugin/queue.ts";
-import type { QueuedSubmission } from "../../core/task/submission.ts";
+import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
 import type { QueueMessage } from "./messages.ts";

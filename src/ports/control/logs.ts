@@ -2,11 +2,11 @@ import type { TaskId } from "../../core/ids.ts";
 import type { LogOrder } from "../../core/log/order.ts";
 import type { LogFindings } from "../../core/log/search.ts";
 import type { PackItem } from "../../core/pack/item-view.ts";
-import type { UsageHistoryView } from "../../core/resources/usage-view.ts";
 import type { ArchiveQuery } from "../../core/task/results.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import type { UsageHistoryView } from "../../core/task/usage-view.ts";
 import type { ResultFile, ResultNode } from "../files.ts";
 
 /** A position in a log, as a byte offset into each file. */

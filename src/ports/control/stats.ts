@@ -2,8 +2,8 @@ import type { OwnerView } from "../../core/access/owner.ts";
 import type { GpusView } from "../../core/gpu/view.ts";
 import type { HoursQuery, HoursView } from "../../core/hours/view.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { CurrentStatsView, StatsQuery, StatsView } from "../../core/stats/view.ts";
+import type { UsageView } from "../../core/task/usage-view.ts";
 
 /** Statistics about the tasks of the whole cluster. */
 export interface StatsControl {

@@ -1,11 +1,11 @@
 import type { UnresolvedName } from "../../core/access/local-access.ts";
-import type { TimeoutMaxStatus } from "../../core/access/timeout-max.ts";
 import type { UnusedUploads } from "../../core/health/disk.ts";
 import type { LogoutRisk } from "../../core/health/logout.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
 import type { RefusedNode } from "../../core/membership/node-view.ts";
 import type { RecordWarnings } from "../../core/peer/record-size.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
+import type { TimeoutMaxStatus } from "../../core/spec/timeout-max.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { NetworkStatus } from "../network.ts";
 import type { RunnerStatus } from "../runner.ts";

@@ -1,4 +1,4 @@
-import type { CallerLimits } from "../../core/access/rights.ts";
+import type { CallerLimits } from "../../core/rights/rights.ts";
 import type { OpenCommandsView } from "../../core/stream/commands.ts";
 import type { Frame } from "../../core/stream/frames.ts";
 import type { StreamVerb } from "../../core/stream/request.ts";

@@ -1,5 +1,5 @@
 import type { SubmissionPreview } from "../../core/group/view.ts";
-import type { QueuedSubmission } from "../../core/task/submission.ts";
+import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { ExpectedBlob, StoredBlob } from "../files.ts";
 

@@ -3,9 +3,9 @@ import type {
   Definitions,
   RemovedType,
   TypeCondition,
-} from "../../core/task-type/applied.ts";
+} from "../../core/named/applied-type.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
 import type { ResultFile } from "../files.ts";
 
 /** A task type as users see it. */

@@ -2,7 +2,7 @@ import { bytesText } from "../../core/bytes.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { diskBytesMin, isDiskLow, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
-import { describeFence, describeLowered } from "../../core/health/status.ts";
+import { describeFence, describeLowered } from "../../core/membership/health.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { connectionText } from "../connection.ts";
 import { counted } from "../count.ts";

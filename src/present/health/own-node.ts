@@ -1,5 +1,4 @@
 import type { UnresolvedName } from "../../core/access/local-access.ts";
-import type { TimeoutMaxStatus } from "../../core/access/timeout-max.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { networkDataText, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
@@ -14,6 +13,7 @@ import {
   enforcementModes,
   noMemoryController,
 } from "../../core/resources/enforcement.ts";
+import type { TimeoutMaxStatus } from "../../core/spec/timeout-max.ts";
 import { counted, countText } from "../count.ts";
 import { enforcementText } from "../node-limits.ts";
 import { unconfinedText } from "../owners.ts";

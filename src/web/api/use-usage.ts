@@ -1,6 +1,6 @@
 import { limits } from "../../core/limits.ts";
-import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import type { UsageView } from "../../core/task/usage-view.ts";
 import { api } from "./request.ts";
 import { useLoader } from "./use-query.ts";
 

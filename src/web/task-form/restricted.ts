@@ -1,5 +1,5 @@
-import { restrictedFields } from "../../core/access/restriction.ts";
-import type { UserFieldName } from "../../core/task/user-fields.ts";
+import { restrictedFields } from "../../core/rights/restriction.ts";
+import type { UserFieldName } from "../../core/spec/user-fields.ts";
 import type { OptionName } from "./options.ts";
 
 /** The rows of the table that set each option of a task. */

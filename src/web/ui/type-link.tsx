@@ -1,4 +1,4 @@
-import { isSubmittedType } from "../../core/task-type/submitted-file.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { link } from "../api/urls.ts";
 
 /** A submitted file has no page, because it belongs to its task. */

@@ -12,7 +12,7 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../src/core/ids.ts";
 import type { RunLimits } from "../../../src/core/resources/enforcement.ts";
-import { outcomeOf } from "../../../src/core/retry.ts";
+import { outcomeOf } from "../../../src/core/task/retry.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import {
   asNormalUser,

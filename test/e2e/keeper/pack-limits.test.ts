@@ -11,7 +11,7 @@ import { limits } from "../../../src/core/limits.ts";
 import { holeFor, holeText } from "../../../src/core/log/hole.ts";
 import { type ItemDetails, parseReport, reportName } from "../../../src/core/pack/report.ts";
 import type { RunLimits } from "../../../src/core/resources/enforcement.ts";
-import { outcomeOf } from "../../../src/core/retry.ts";
+import { outcomeOf } from "../../../src/core/task/retry.ts";
 import { packRunner } from "../../../src/node/programs.ts";
 import { asNormalUser, hasCgroupV1, inChildCgroups, type Sandbox } from "../../support/cgroups.ts";
 import { createTestKeeper, type TestDaemon, type TestKeeper } from "../../support/keeper.ts";

@@ -1,6 +1,6 @@
 import { expect, onTestFinished } from "vitest";
 
-import { privateTask } from "../../../src/core/access/privacy.ts";
+import { privateTask } from "../../../src/core/rights/privacy.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { expectAccessible, test } from "../../support/browser.ts";
 

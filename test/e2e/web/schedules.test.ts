@@ -1,6 +1,6 @@
 import { expect, onTestFinished } from "vitest";
 
-import type { Definitions } from "../../../src/core/task-type/applied.ts";
+import type { Definitions } from "../../../src/core/named/applied-type.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { expectAccessible, test } from "../../support/browser.ts";
 

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { expect } from "vitest";
 
 import { createClient } from "../../../src/client/index.ts";
-import type { Definitions } from "../../../src/core/task-type/applied.ts";
+import type { Definitions } from "../../../src/core/named/applied-type.ts";
 import { expectAccessible, test } from "../../support/browser.ts";
 import { hookSecret, hookTable, signed } from "../../support/hooks.ts";
 

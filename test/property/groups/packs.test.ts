@@ -6,10 +6,10 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { firstTally, openings } from "../../../src/core/group/launch.ts";
-import { stepCodes } from "../../../src/core/group/progress.ts";
-import { decodeCodes, encodeCodes, type PackSize } from "../../../src/core/pack/pack.ts";
+import { takePacks, withPackEnd } from "../../../src/core/group/pack-tally.ts";
 import { packOutcome, parseReport } from "../../../src/core/pack/report.ts";
-import { takePacks, withPackEnd } from "../../../src/core/pack/tally.ts";
+import { decodeCodes, encodeCodes, type PackSize } from "../../../src/core/spec/pack.ts";
+import { stepCodes } from "../../../src/core/spec/progress.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
 const anyCodes = fc.string({ unit: fc.constantFrom("s", "s", "s", "f", "t", "k"), maxLength: 40 });

@@ -1,5 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
-import type { RunEnd } from "../../../src/core/journal.ts";
+import type { RunEnd } from "../../../src/core/store/journal.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { Chance } from "../../support/chance.ts";
 import type { Timeline } from "../../support/timeline.ts";

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../src/core/ids.ts";
 import type { ChannelConfig } from "../../../src/core/notify/channel.ts";
 import type { Capacity } from "../../../src/core/resources/room.ts";
-import type { NodeRetention } from "../../../src/core/task/retention.ts";
+import type { NodeRetention } from "../../../src/core/spec/retention.ts";
 import type { EngineOptions, EnginePorts } from "../../../src/engine/base/ports.ts";
 import type { Accounts } from "../../../src/ports/accounts.ts";
 import type { Clock } from "../../../src/ports/clock.ts";

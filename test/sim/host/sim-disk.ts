@@ -1,5 +1,5 @@
 import type { Keyring } from "../../../src/core/access/keyring.ts";
-import type { StoreTables, TableName } from "../../../src/core/stored-tables.ts";
+import type { StoreTables, TableName } from "../../../src/core/store/tables.ts";
 import type { StoreOperation, StoreRange } from "../../../src/ports/store.ts";
 import { foundingKeyring } from "../../doubles/memory-keyring.ts";
 import type { Chance } from "../../support/chance.ts";

@@ -1,8 +1,8 @@
 import type { SaidLine } from "../../../src/adapters/runner-keeper/session.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
-import type { RunEnd, RunFacts } from "../../../src/core/journal.ts";
 import { limits } from "../../../src/core/limits.ts";
 import type { LiveUsage } from "../../../src/core/resources/usage.ts";
+import type { RunEnd, RunFacts } from "../../../src/core/store/journal.ts";
 import { createStartQueue } from "../../../src/keeper/start-queue.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { Chance } from "../../support/chance.ts";

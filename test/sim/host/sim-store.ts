@@ -4,7 +4,7 @@ import { keyOf } from "../../../src/adapters/store-level/keys.ts";
 import { createLifecycle } from "../../../src/adapters/store-level/lifecycle.ts";
 import { BlanketError } from "../../../src/core/errors.ts";
 import { limits } from "../../../src/core/limits.ts";
-import type { TableName } from "../../../src/core/stored-tables.ts";
+import type { TableName } from "../../../src/core/store/tables.ts";
 import type { Log } from "../../../src/ports/log.ts";
 import type { Store, StoreOperation, StoreRange, StoreRow } from "../../../src/ports/store.ts";
 import type { Timeline } from "../../support/timeline.ts";

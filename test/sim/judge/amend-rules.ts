@@ -1,5 +1,5 @@
 import { sameData } from "../../../src/core/compare.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { Votes } from "./votes.ts";
 
 /**

@@ -1,5 +1,5 @@
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { Value } from "../../../src/core/register/value.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { isFinal, type TaskState } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { hasCome, holderOf, type Cluster } from "../cluster.ts";

@@ -1,4 +1,4 @@
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { type SimStep, stepsOf } from "../workflows.ts";
 import { orderOf, placeOf, roundOf, specOf, type Stored } from "./group-book.ts";
 

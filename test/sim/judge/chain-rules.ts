@@ -1,7 +1,7 @@
 import { sameData } from "../../../src/core/compare.ts";
-import { shortChainsSchema } from "../../../src/core/stored-tables.ts";
-import { type Epoch, isShortened } from "../../../src/core/task/chain.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import { type Epoch, isShortened } from "../../../src/core/record/chain.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
+import { shortChainsSchema } from "../../../src/core/store/tables.ts";
 import type { Machine } from "../host/machine.ts";
 
 /** Remembers every epoch that reached a disk, and checks shortened chains against them (I47). */

@@ -1,5 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { cleanupTypes } from "../types.ts";
 import type { TaskBook } from "./task-facts.ts";

@@ -1,6 +1,6 @@
+import { epochOf } from "../../../src/core/record/chain.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { quorum } from "../../../src/core/register/value.ts";
-import { epochOf } from "../../../src/core/task/chain.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { type Cluster, keySpace, votersOf } from "../cluster.ts";
 
 /**

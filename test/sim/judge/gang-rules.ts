@@ -1,4 +1,4 @@
-import type { GangTry } from "../../../src/core/gang/try.ts";
+import type { GangTry } from "../../../src/core/spec/gang-try.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { Machine } from "../host/machine.ts";
 import { placeOf, specOf, type Stored } from "./group-book.ts";

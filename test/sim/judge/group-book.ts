@@ -1,7 +1,7 @@
-import type { GangTry } from "../../../src/core/gang/try.ts";
 import { isGroup } from "../../../src/core/group/plan.ts";
-import type { Progress } from "../../../src/core/group/progress.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
+import type { GangTry } from "../../../src/core/spec/gang-try.ts";
+import type { Progress } from "../../../src/core/spec/progress.ts";
 import { isFinal, ownState, type TaskState } from "../../../src/core/task/state.ts";
 
 /** All that has reached any disk about one task. */

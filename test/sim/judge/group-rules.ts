@@ -1,7 +1,7 @@
 import { isGang } from "../../../src/core/gang/gang.ts";
 import { isGroup } from "../../../src/core/group/plan.ts";
-import { type Progress, stepCodes } from "../../../src/core/group/progress.ts";
 import { firstRoundOf } from "../../../src/core/group/rounds.ts";
+import { type Progress, stepCodes } from "../../../src/core/spec/progress.ts";
 import { hasFailed, type TaskState } from "../../../src/core/task/state.ts";
 import { stepsOf, type SimStep } from "../workflows.ts";
 import { gangEndFault, newGangMemberFault, tryOf } from "./gang-rules.ts";

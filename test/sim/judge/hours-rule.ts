@@ -1,5 +1,5 @@
 import type { Sheet } from "../../../src/core/hours/sheet.ts";
-import { attemptKey, type JournalStarting, type RunEnd } from "../../../src/core/journal.ts";
+import { attemptKey, type JournalStarting, type RunEnd } from "../../../src/core/store/journal.ts";
 import { unreadableEntry } from "../../../src/engine/recovery/recover-attempt.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";

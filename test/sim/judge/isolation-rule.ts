@@ -1,4 +1,4 @@
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { Machine } from "../host/machine.ts";
 
 export function isIsolatedOnDisk({ disk }: Machine): boolean {

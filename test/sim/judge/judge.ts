@@ -1,9 +1,9 @@
 import { BlanketError } from "../../../src/core/errors.ts";
 import type { DeliveryResult } from "../../../src/core/hook/hook.ts";
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
-import type { RunEnd } from "../../../src/core/journal.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { isAlwaysRun } from "../../../src/core/schedule/always.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { RunEnd } from "../../../src/core/store/journal.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";

@@ -4,7 +4,7 @@ import {
   failureCodes,
   itemCodes,
   type PackEnd,
-} from "../../../src/core/pack/pack.ts";
+} from "../../../src/core/spec/pack.ts";
 import type { ItemRun } from "../host/sim-packs.ts";
 import { mustKnow, placeOf, specOf, type Stored } from "./group-book.ts";
 import { isGivenUp } from "./start-rules.ts";

@@ -1,7 +1,7 @@
 import { namedId, valueIn } from "../../../src/core/named/named.ts";
-import type { PoolRule } from "../../../src/core/pool/rule.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { quorum } from "../../../src/core/register/value.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { PoolRule } from "../../../src/core/spec/pool-rule.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { sha256 } from "../../../src/node/sha256.ts";

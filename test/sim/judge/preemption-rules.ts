@@ -1,5 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { Machine } from "../host/machine.ts";
 import type { SeenRun, TaskBook } from "./task-facts.ts";
 import type { Votes } from "./votes.ts";

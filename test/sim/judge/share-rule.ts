@@ -2,7 +2,7 @@ import { sameData } from "../../../src/core/compare.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
 import { hasTags } from "../../../src/core/placement/eligible.ts";
 import { bottleneckOf } from "../../../src/core/placement/fair-share.ts";
-import { type TaskRecord, votersOf } from "../../../src/core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../../src/core/record/record.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../src/core/ids.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import type { Machine } from "../host/machine.ts";
 import type { TaskBook } from "./task-facts.ts";

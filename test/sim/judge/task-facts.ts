@@ -1,5 +1,5 @@
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
-import type { RunEnd } from "../../../src/core/journal.ts";
+import type { RunEnd } from "../../../src/core/store/journal.ts";
 import type { TaskState } from "../../../src/core/task/state.ts";
 import type { Machine } from "../host/machine.ts";
 import type { SimDisk } from "../host/sim-disk.ts";

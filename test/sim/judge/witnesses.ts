@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../src/core/ids.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { type Cluster, hasMet, holderOf } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import type { SeenRun, TaskFacts } from "./task-facts.ts";

@@ -1,6 +1,6 @@
 import { pack } from "../../../src/contract/records/message-pack.ts";
-import type { TableName } from "../../../src/core/stored-tables.ts";
-import { epochOf } from "../../../src/core/task/chain.ts";
+import { epochOf } from "../../../src/core/record/chain.ts";
+import type { TableName } from "../../../src/core/store/tables.ts";
 import { countEntries, type Sizes } from "./census.ts";
 import { largestRecord } from "./growth.ts";
 import { dayMs, startSite, work } from "./workload.ts";

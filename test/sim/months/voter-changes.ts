@@ -4,7 +4,7 @@
  */
 import { encodeRecord } from "../../../src/contract/records/records.ts";
 import { namedId } from "../../../src/core/named/named.ts";
-import { votersOf } from "../../../src/core/task/record.ts";
+import { votersOf } from "../../../src/core/record/record.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import { startVirtualCluster } from "../../support/virtual-cluster.ts";
 import { definitionOf } from "../users/schedules.ts";

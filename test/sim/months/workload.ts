@@ -1,10 +1,10 @@
 /** A cluster that gets the same kinds of work in every shift. */
 import { Readable } from "node:stream";
 
-import { defaultEvents } from "../../../src/core/notify/rule.ts";
+import { recordKindOf } from "../../../src/core/record/kind.ts";
+import { votersOf } from "../../../src/core/record/record.ts";
 import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
-import { recordKindOf } from "../../../src/core/task/kind.ts";
-import { votersOf } from "../../../src/core/task/record.ts";
+import { defaultEvents } from "../../../src/core/spec/notify-rule.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
 import { after, range } from "../../support/group-cluster.ts";
 import { hookSecret, hookTable, signed } from "../../support/hooks.ts";

@@ -6,7 +6,7 @@ export const chainBugs: Bugs = {
     what: "a shortened chain forgets its last epoch with one voter (F91)",
     changes: [
       {
-        file: "src/core/task/chain.ts",
+        file: "src/core/record/chain.ts",
         text: "lastSingle: lastSingleVoterEpoch(old),",
         fault: "lastSingle: -1,",
       },

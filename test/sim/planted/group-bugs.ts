@@ -42,7 +42,7 @@ export const groupBugs: Bugs = {
     story: "packed-sweeps",
     changes: [
       {
-        file: "src/core/pack/tally.ts",
+        file: "src/core/group/pack-tally.ts",
         text: "return successCodes.includes(code);",
         fault: "return code === succeeded;",
       },
@@ -52,7 +52,11 @@ export const groupBugs: Bugs = {
     what: "all items of a pack are counted with the pack's own end (F74)",
     story: "packed-sweeps",
     changes: [
-      { file: "src/core/pack/tally.ts", text: "pack ? decodeCodes(pack.items) : ", fault: "" },
+      {
+        file: "src/core/group/pack-tally.ts",
+        text: "pack ? decodeCodes(pack.items) : ",
+        fault: "",
+      },
     ],
   },
   "repeats-first": {
@@ -69,7 +73,9 @@ export const groupBugs: Bugs = {
   "repeats-counted": {
     what: "an item that fails again stops the packs after its own (F78)",
     story: "packed-sweeps",
-    changes: [{ file: "src/core/pack/tally.ts", text: " - (packs?.repeated ?? 0)", fault: "" }],
+    changes: [
+      { file: "src/core/group/pack-tally.ts", text: " - (packs?.repeated ?? 0)", fault: "" },
+    ],
   },
   "packs-overlap": {
     what: "a pack begins at the last item of the pack before it (I39)",
@@ -110,7 +116,7 @@ export const groupBugs: Bugs = {
     mode: "groups",
     changes: [
       {
-        file: "src/core/group/dependency.ts",
+        file: "src/core/spec/dependency.ts",
         text: "return after.filter(({ ended }) => ended === undefined);",
         fault: "return after.some(({ ended }) => ended !== undefined) ? [] : [...after];",
       },
@@ -134,7 +140,7 @@ export const groupBugs: Bugs = {
     story: "crowded-retries",
     changes: [
       {
-        file: "src/core/group/restraint.ts",
+        file: "src/core/task/restraint.ts",
         text: "const tries = spec.member.isLimited ? (value.ended ?? 0) : 0;",
         fault: "const tries = 0;",
       },

@@ -29,7 +29,7 @@ export const recordBugs: Bugs = {
         fault: "{ ...working, decided: { epoch, value, spec }, changedAt: clock.now() }",
       },
       {
-        file: "src/core/task/join.ts",
+        file: "src/core/record/join.ts",
         text: "const decided = joinDecided(a.decided, b.decided, alarms);",
         fault: `const lead = (a.changedAt ?? 0) - (b.changedAt ?? 0);
   const decided =

@@ -177,7 +177,7 @@ export const registerBugs: Bugs = {
     what: "new voters start from the task's initial value, not the carried one (F36)",
     changes: [
       {
-        file: "src/core/task/create-request.ts",
+        file: "src/core/record/create-request.ts",
         text: "init: last.init,",
         fault: "init: record.chain[0]?.init ?? last.init,",
       },

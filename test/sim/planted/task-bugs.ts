@@ -158,7 +158,7 @@ export const taskBugs: Bugs = {
     what: "a node that missed a removal brings the task back (F16)",
     changes: [
       {
-        file: "src/core/task/join.ts",
+        file: "src/core/record/join.ts",
         text: "const removed = a.removed || b.removed;",
         fault: "const removed = a.removed && b.removed;",
       },
@@ -276,7 +276,7 @@ export const taskBugs: Bugs = {
     what: "fields that a newer version added to a record are dropped (F21)",
     changes: [
       {
-        file: "src/core/task/extension-fields.ts",
+        file: "src/core/record/extension-fields.ts",
         text: "if (Object.keys(record).every((name) => firstFields.has(name))) return none;",
         fault: "if (firstFields.size > 0) return none;",
       },
@@ -303,7 +303,7 @@ export const taskBugs: Bugs = {
     what: "a node claims a task that requires a feature that it lacks (I14)",
     changes: [
       {
-        file: "src/core/placement/start-blocker.ts",
+        file: "src/core/task/start-blocker.ts",
         text: 'if (!supports(spec, facts.features)) return { kind: "unsupported" };',
         fault: "",
       },

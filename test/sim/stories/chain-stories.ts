@@ -1,6 +1,6 @@
 import { namedId, valueIn } from "../../../src/core/named/named.ts";
-import { isShortened } from "../../../src/core/task/chain.ts";
-import { votersOf } from "../../../src/core/task/record.ts";
+import { isShortened } from "../../../src/core/record/chain.ts";
+import { votersOf } from "../../../src/core/record/record.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import { keySpace } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";

@@ -1,5 +1,5 @@
-import type { ArrayLimits } from "../../../src/core/group/array.ts";
-import type { Submission } from "../../../src/core/task/submission.ts";
+import type { ArrayLimits } from "../../../src/core/spec/array.ts";
+import type { Submission } from "../../../src/core/spec/submission.ts";
 import type { Machine } from "../host/machine.ts";
 import { environmentOf, varyingEnvironment } from "../host/program.ts";
 import { orderOf, type Scene } from "../scene.ts";

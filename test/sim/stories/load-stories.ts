@@ -1,4 +1,4 @@
-import { votersOf } from "../../../src/core/task/record.ts";
+import { votersOf } from "../../../src/core/record/record.ts";
 import type { Machine } from "../host/machine.ts";
 import { Finding } from "../judge/finding.ts";
 import { orderOf, type Scene } from "../scene.ts";

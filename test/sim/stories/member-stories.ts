@@ -1,4 +1,4 @@
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { keySpace } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { Finding } from "../judge/finding.ts";

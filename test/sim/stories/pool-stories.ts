@@ -1,4 +1,4 @@
-import type { Submission } from "../../../src/core/task/submission.ts";
+import type { Submission } from "../../../src/core/spec/submission.ts";
 import type { Machine } from "../host/machine.ts";
 import { orderOf, type Scene } from "../scene.ts";
 import type { SimType } from "../types.ts";

@@ -1,5 +1,5 @@
+import { epochOf } from "../../../src/core/record/chain.ts";
 import type { RegisterState } from "../../../src/core/register/acceptor-state.ts";
-import { epochOf } from "../../../src/core/task/chain.ts";
 import type { Machine } from "../host/machine.ts";
 import { orderOf, type Scene } from "../scene.ts";
 import type { Plan } from "../world.ts";

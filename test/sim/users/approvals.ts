@@ -1,5 +1,5 @@
 import { openQuestions } from "../../../src/core/group/approval.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { isUnreadable, lacksQuorum } from "../judge/copies.ts";
 import { stepsOf } from "../workflows.ts";
 import type { World } from "../world.ts";

@@ -1,6 +1,7 @@
 // After the faults, one large task competes with a stream of small ones that never runs dry.
+
 import type { NodeView } from "../../../src/core/membership/node-view.ts";
-import type { Submission } from "../../../src/core/task/submission.ts";
+import type { Submission } from "../../../src/core/spec/submission.ts";
 import { holderOf } from "../cluster.ts";
 import { unhurried } from "../host/program.ts";
 import { Finding } from "../judge/finding.ts";

@@ -1,4 +1,4 @@
-import type { QueuedSubmission } from "../../../src/core/task/submission.ts";
+import type { QueuedSubmission } from "../../../src/core/spec/submission.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import type { Machine } from "../host/machine.ts";
 import { isIsolatedOnDisk } from "../judge/isolation-rule.ts";

@@ -1,8 +1,8 @@
-import type { ArrayRequest } from "../../../src/core/group/array.ts";
-import type { DependencyRequest } from "../../../src/core/group/dependency.ts";
 import type { RetryOptions } from "../../../src/core/group/view.ts";
+import type { ArrayRequest } from "../../../src/core/spec/array.ts";
+import type { DependencyRequest } from "../../../src/core/spec/dependency.ts";
+import type { Submission } from "../../../src/core/spec/submission.ts";
 import type { TaskFilter } from "../../../src/core/task/filter.ts";
-import type { Submission } from "../../../src/core/task/submission.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { Chance } from "../../support/chance.ts";
 import { varyingEnvironment } from "../host/program.ts";

@@ -1,5 +1,5 @@
 import { crontabDriverName } from "../../../src/core/driver/names.ts";
-import type { Submission } from "../../../src/core/task/submission.ts";
+import type { Submission } from "../../../src/core/spec/submission.ts";
 import type { Chance } from "../../support/chance.ts";
 import { beginning } from "../host/host-clock.ts";
 import { environmentOf } from "../host/program.ts";

@@ -1,8 +1,8 @@
 import { hash } from "node:crypto";
 
 import { BlanketError } from "../../../src/core/errors.ts";
-import type { FileReference } from "../../../src/core/task/file-reference.ts";
-import type { Submission } from "../../../src/core/task/submission.ts";
+import type { FileReference } from "../../../src/core/spec/file-reference.ts";
+import type { Submission } from "../../../src/core/spec/submission.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import type { Machine } from "../host/machine.ts";
 import { largeBytes, pieceBytes } from "../host/sim-transfers.ts";

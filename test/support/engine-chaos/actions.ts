@@ -1,5 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
-import type { Submission } from "../../../src/core/task/submission.ts";
+import type { Submission } from "../../../src/core/spec/submission.ts";
 import { diskFull, endFaults, failAfterBatch, setFault } from "../../doubles/faulty-level.ts";
 import { tell, type ChaosWorld } from "./chaos-world.ts";
 

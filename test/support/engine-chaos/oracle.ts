@@ -1,4 +1,4 @@
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { isFinal, ownState, type TaskState } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";

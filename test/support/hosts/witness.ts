@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { OnLost } from "../../../src/core/task/user-fields.ts";
+import type { OnLost } from "../../../src/core/spec/user-fields.ts";
 
 /** One line that a task has written while it ran. */
 export interface Sighting {

@@ -1,10 +1,10 @@
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
-import type { JournalEntry } from "../../../src/core/journal.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { RegisterState } from "../../../src/core/register/acceptor-state.ts";
 import type { GoneIntervals } from "../../../src/core/register/gone.ts";
 import type { ProposalState } from "../../../src/core/register/proposal.ts";
 import type { ProposalResult } from "../../../src/core/register/proposal.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
+import type { JournalEntry } from "../../../src/core/store/journal.ts";
 
 /** What a node keeps: once as it stands in memory, once as it is on disk. */
 export interface Tables {

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../../src/core/ids.ts";
-import type { RunFacts } from "../../../src/core/journal.ts";
-import { decideRecovery } from "../../../src/core/recovery.ts";
+import type { RunFacts } from "../../../src/core/store/journal.ts";
+import { decideRecovery } from "../../../src/core/task/recovery.ts";
 import { noon } from "../values.ts";
 import type { SimNode } from "./node.ts";
 import { change } from "./proposers.ts";

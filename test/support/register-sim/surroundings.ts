@@ -1,12 +1,12 @@
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { answer, Answer } from "../../../src/core/register/acceptor.ts";
 import type { Command } from "../../../src/core/register/commands.ts";
 import type { hasGone } from "../../../src/core/register/gone.ts";
 import type { Reply, Request } from "../../../src/core/register/messages.ts";
 import type { startProposal, stepProposal } from "../../../src/core/register/proposer.ts";
 import type { Content } from "../../../src/core/register/value.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
-import type { TaskSpec } from "../../../src/core/task/spec.ts";
+import type { TaskSpec } from "../../../src/core/spec/spec.ts";
 import type { Chance } from "../chance.ts";
 import type { Timeline } from "../timeline.ts";
 import { spec } from "../values.ts";

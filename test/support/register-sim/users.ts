@@ -1,8 +1,8 @@
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { apply, type Command } from "../../../src/core/register/commands.ts";
 import { addGone } from "../../../src/core/register/gone.ts";
 import { fastBallot, initialValue, type Value } from "../../../src/core/register/value.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { noon, spec } from "../values.ts";
 import type { SimNode } from "./node.ts";
 import { change, create, extend } from "./proposers.ts";

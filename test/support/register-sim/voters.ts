@@ -1,9 +1,9 @@
 import type { NodeId } from "../../../src/core/ids.ts";
+import { joinRecords } from "../../../src/core/record/join.ts";
+import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { RegisterState } from "../../../src/core/register/acceptor-state.ts";
 import type { AcceptorContext } from "../../../src/core/register/acceptor.ts";
 import type { CreateRequest, Request } from "../../../src/core/register/messages.ts";
-import { joinRecords } from "../../../src/core/task/join.ts";
-import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { noon } from "../values.ts";
 import type { SimNode } from "./node.ts";
 import { Violation } from "./oracle.ts";

@@ -10,5 +10,5 @@ it("takes a record's epoch from epochOf, never from the length of its chain", ()
   const counting = globSync("{core,engine}/**/*.ts", { cwd: source }).filter((file) =>
     /\bchain\.(?:length|keys|entries)\b/.test(readFileSync(join(source, file), "utf8")),
   );
-  expect(counting).toEqual(["core/task/chain.ts"]);
+  expect(counting).toEqual(["core/record/chain.ts"]);
 });

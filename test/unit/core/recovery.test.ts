@@ -5,11 +5,15 @@
  */
 import { describe, expect, it } from "vitest";
 
-import type { JournalEntry, RunFacts } from "../../../src/core/journal.ts";
-import { decideRecovery, type Recovery, type RecoveryInput } from "../../../src/core/recovery.ts";
 import { apply } from "../../../src/core/register/commands.ts";
 import type { Outcome, Value } from "../../../src/core/register/value.ts";
-import { noRetry, type RetryPolicy } from "../../../src/core/task/spec.ts";
+import { noRetry, type RetryPolicy } from "../../../src/core/spec/spec.ts";
+import type { JournalEntry, RunFacts } from "../../../src/core/store/journal.ts";
+import {
+  decideRecovery,
+  type Recovery,
+  type RecoveryInput,
+} from "../../../src/core/task/recovery.ts";
 import { ada, ben, claimed, closed, noon, open } from "../../support/values.ts";
 
 const attempt = 2;

@@ -4,10 +4,10 @@
  */
 import { describe, expect, it } from "vitest";
 
-import type { RunEnd } from "../../../src/core/journal.ts";
 import type { Outcome, OutcomeKind } from "../../../src/core/register/value.ts";
-import { commandAfter, nextAttempt, outcomeOf } from "../../../src/core/retry.ts";
-import type { RetryPolicy } from "../../../src/core/task/spec.ts";
+import type { RetryPolicy } from "../../../src/core/spec/spec.ts";
+import type { RunEnd } from "../../../src/core/store/journal.ts";
+import { commandAfter, nextAttempt, outcomeOf } from "../../../src/core/task/retry.ts";
 import { noon } from "../../support/values.ts";
 
 const policy: RetryPolicy = {

@@ -14,7 +14,7 @@ import type { JoinOptions } from "../../../src/contract/config/config.ts";
 import { parseJoinToken } from "../../../src/contract/config/join-token.ts";
 import { keyringOf, mergeKeyrings, withOlderRevoked } from "../../../src/core/access/keyring.ts";
 import { hexOf } from "../../../src/core/ids.ts";
-import type { TableName } from "../../../src/core/stored-tables.ts";
+import type { TableName } from "../../../src/core/store/tables.ts";
 import { createKeyringFile } from "../../../src/node/cluster-file.ts";
 import { claimCluster, joinToken } from "../../../src/node/cluster.ts";
 import { sha256 } from "../../../src/node/sha256.ts";

@@ -4,7 +4,7 @@ import { scheduleOf } from "../../../src/cli/crontab/crontab-schedules.ts";
 import { nameEntries } from "../../../src/cli/crontab/name-entries.ts";
 import { renderSchedules } from "../../../src/cli/schedule/render-list.ts";
 import { parseSchedule } from "../../../src/contract/rest/schedule.ts";
-import { privateSchedule } from "../../../src/core/access/privacy.ts";
+import { privateSchedule } from "../../../src/core/rights/privacy.ts";
 import { toEditableTask } from "../../../src/core/schedule/cron-wrapper.ts";
 import { toDefinitionView } from "../../../src/core/schedule/view.ts";
 import { bodyOfCopy, copyOf } from "../../../src/web/pages/schedules/copy.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import type { Slice } from "../../../core/task/file-reference.ts";
+import type { Slice } from "../../../core/spec/file-reference.ts";
 import type { ExpectedBlob, StoredBlob } from "../../../ports/files.ts";
 import { guarded } from "../fault.ts";
 import { assertRoom } from "../room.ts";

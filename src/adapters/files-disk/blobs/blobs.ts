@@ -9,7 +9,7 @@ import {
   type BlobUses,
   createBlobUses,
 } from "../../../core/output/blob-uses.ts";
-import type { Slice } from "../../../core/task/file-reference.ts";
+import type { Slice } from "../../../core/spec/file-reference.ts";
 import type { Clock } from "../../../ports/clock.ts";
 import type { BlobFiles, UnusedBlobs } from "../../../ports/files.ts";
 import type { Log } from "../../../ports/log.ts";

@@ -9,10 +9,10 @@ import { parseTimeList, type TimeList } from "../../../archive/time-list.ts";
 import { unpackEntries } from "../../../archive/unpack.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { shownName } from "../../../core/file-name.ts";
-import { isReservedPath } from "../../../core/input/upload-path.ts";
 import { limits } from "../../../core/limits.ts";
 import type { HashedEntry } from "../../../core/output/match-tree.ts";
-import type { FileReference } from "../../../core/task/file-reference.ts";
+import { isReservedPath } from "../../../core/output/upload-path.ts";
+import type { FileReference } from "../../../core/spec/file-reference.ts";
 import type { TreeFile } from "../../../ports/files.ts";
 import type { Blobs } from "../blobs/blobs.ts";
 

@@ -12,7 +12,7 @@ import {
   scheduleTask,
 } from "../../../contract/routes/edit.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import { checkUploadPath } from "../../../core/input/upload-path.ts";
+import { checkUploadPath } from "../../../core/output/upload-path.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";

@@ -9,7 +9,7 @@ import {
   runTask,
 } from "../../../contract/routes/external.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import { checkUploadPath } from "../../../core/input/upload-path.ts";
+import { checkUploadPath } from "../../../core/output/upload-path.ts";
 import type { ReportedOutcome, ExternalControl } from "../../../ports/control/external-workers.ts";
 import { checkNote } from "../note.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";

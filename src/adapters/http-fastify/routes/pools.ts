@@ -10,7 +10,7 @@ import {
 } from "../../../contract/routes/pools.ts";
 import { invalid } from "../../../contract/schema/text-checks.ts";
 import { isTable } from "../../../core/input/is-table.ts";
-import { isPoolLimit, limitAdvice } from "../../../core/pool/rule.ts";
+import { isPoolLimit, limitAdvice } from "../../../core/spec/pool-rule.ts";
 import type { PoolControl } from "../../../ports/control/pools.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";

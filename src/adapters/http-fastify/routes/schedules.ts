@@ -23,11 +23,11 @@ import {
   runSchedule,
   setSchedule,
 } from "../../../contract/routes/schedules/schedules.ts";
-import { actorOf, withAuthor } from "../../../core/access/file-rights.ts";
 import type { Person } from "../../../core/access/owner.ts";
-import { isAdmin } from "../../../core/access/privacy.ts";
-import { loginOf } from "../../../core/access/rights.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import { actorOf, withAuthor } from "../../../core/rights/file-rights.ts";
+import { isAdmin } from "../../../core/rights/privacy.ts";
+import { loginOf } from "../../../core/rights/rights.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { toEditableTask } from "../../../core/schedule/cron-wrapper.ts";
 import { type ScheduleView, toDefinitionView } from "../../../core/schedule/view.ts";
@@ -35,7 +35,7 @@ import {
   type FileAuthor,
   type FileReference,
   sealedEnvironmentOf,
-} from "../../../core/task/file-reference.ts";
+} from "../../../core/spec/file-reference.ts";
 import type { ScheduleControl } from "../../../ports/control/schedules.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { readJsonBody } from "../body.ts";

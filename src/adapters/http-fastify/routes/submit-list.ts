@@ -4,7 +4,6 @@ import type { AnswerOf, Sent } from "../../../contract/rest/route.ts";
 import { parseSubmission } from "../../../contract/rest/submission.ts";
 import type { submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import { findDependency, type DependencyRequest } from "../../../core/group/dependency.ts";
 import {
   dependencyRefused,
   listItemOf,
@@ -14,6 +13,7 @@ import {
 } from "../../../core/input/task-list.ts";
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
+import { findDependency, type DependencyRequest } from "../../../core/spec/dependency.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { OwnNameControl } from "../../../ports/control/owners.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";

@@ -14,9 +14,9 @@ import {
 import { invalid } from "../../../contract/schema/text-checks.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { pluginTypePrefix } from "../../../core/plugin/plugin.ts";
+import { hasTimes } from "../../../core/spec/file-reference.ts";
+import { isTypeName, typeNameAdvice } from "../../../core/spec/type-name.ts";
 import { maskTypeDocument } from "../../../core/task-type/mask.ts";
-import { isTypeName, typeNameAdvice } from "../../../core/task-type/type-name.ts";
-import { hasTimes } from "../../../core/task/file-reference.ts";
 import type { PoolControl } from "../../../ports/control/pools.ts";
 import type { ScheduleControl } from "../../../ports/control/schedules.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";

@@ -6,12 +6,12 @@ import { type Credential, isSameSecret, readCredential } from "../../../core/acc
 import type { NewToken } from "../../../core/access/new-token.ts";
 import { isLimited, ownerLimitsOf, type Rights } from "../../../core/access/owner.ts";
 import { personOf } from "../../../core/access/person.ts";
-import { isAdmin } from "../../../core/access/privacy.ts";
-import { rightsOfToken, storedLimits } from "../../../core/access/rights.ts";
 import { canonicalText } from "../../../core/canonical.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { isTaskId } from "../../../core/ids.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
+import { isAdmin } from "../../../core/rights/privacy.ts";
+import { rightsOfToken, storedLimits } from "../../../core/rights/rights.ts";
 import type { BearerControl } from "../../../ports/control/access.ts";
 import {
   credentialRights,

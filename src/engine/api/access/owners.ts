@@ -1,6 +1,3 @@
-import { actionsOf, type UserAction, withAction } from "../../../core/access/actions.ts";
-import { withAuthor } from "../../../core/access/file-rights.ts";
-import { assertKillGrace } from "../../../core/access/options.ts";
 import {
   type Actor,
   assertMayChange,
@@ -10,21 +7,24 @@ import {
   namesOf,
   viewpointOf,
 } from "../../../core/access/owner.ts";
-import { isAdmin } from "../../../core/access/privacy.ts";
 import { sameData } from "../../../core/compare.ts";
 import { isTaskId, type TaskId } from "../../../core/ids.ts";
 import { isTable } from "../../../core/input/is-table.ts";
 import { scheduleOwner } from "../../../core/older-data/schedule-creator.ts";
+import { actionsOf, type UserAction, withAction } from "../../../core/record/actions.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
+import { withAuthor } from "../../../core/rights/file-rights.ts";
+import { assertKillGrace } from "../../../core/rights/options.ts";
+import { isAdmin } from "../../../core/rights/privacy.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
-import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
+import type { Submission } from "../../../core/spec/submission.ts";
+import { isSubmittedType } from "../../../core/spec/submitted-file.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
 import {
   assertOthersMayEdit,
   assertOthersMaySchedule,
 } from "../../../core/task/sealed-environment.ts";
-import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
 import type { SavedSchedule } from "../../../ports/control/schedules.ts";

@@ -3,25 +3,21 @@
 
 import { type Actor, type Person, viewpointOf } from "../../../core/access/owner.ts";
 import { personOf } from "../../../core/access/person.ts";
-import { isAdmin, mayAccess, notTheirs } from "../../../core/access/privacy.ts";
+import { sameData } from "../../../core/compare.ts";
+import { BlanketError } from "../../../core/errors.ts";
+import { scheduleSourceOf } from "../../../core/named/applied-type.ts";
+import { scheduleOwner } from "../../../core/older-data/schedule-creator.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
+import { isAdmin, mayAccess, notTheirs } from "../../../core/rights/privacy.ts";
 import {
   assertOutputsAccepted,
   type InputRules,
   usesSecrets,
-} from "../../../core/access/restriction.ts";
-import { sameData } from "../../../core/compare.ts";
-import { BlanketError } from "../../../core/errors.ts";
-import type { DependencyRequest } from "../../../core/group/dependency.ts";
-import { scheduleOwner } from "../../../core/older-data/schedule-creator.ts";
+} from "../../../core/rights/restriction.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
-import { scheduleSourceOf } from "../../../core/task-type/applied.ts";
-import {
-  isSubmittedType,
-  type TaskFiles,
-  authorOf,
-} from "../../../core/task-type/submitted-file.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
-import type { QueuedSubmission } from "../../../core/task/submission.ts";
+import type { DependencyRequest } from "../../../core/spec/dependency.ts";
+import type { QueuedSubmission } from "../../../core/spec/submission.ts";
+import { isSubmittedType, type TaskFiles, authorOf } from "../../../core/spec/submitted-file.ts";
 import type { PeopleControl, PersonControl } from "../../../ports/control/people.ts";
 import type { UploadControl } from "../../../ports/control/submit.ts";
 import { assertIsolated, type IsolationDeps } from "../../access/isolation.ts";

@@ -1,15 +1,15 @@
 // The answers that cover everybody's work, as one person may read them.
 
 import { type Actor, viewpointOf } from "../../../core/access/owner.ts";
+import type { TaskId } from "../../../core/ids.ts";
+import type { PoolTaskView, PoolView } from "../../../core/pool/view.ts";
 import {
   isAdmin,
   mayAccess,
   privateEvent,
   privateSchedule,
   privateTask,
-} from "../../../core/access/privacy.ts";
-import type { TaskId } from "../../../core/ids.ts";
-import type { PoolTaskView, PoolView } from "../../../core/pool/view.ts";
+} from "../../../core/rights/privacy.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";

@@ -1,5 +1,10 @@
 // Applies the rules for restricted tokens to a submission, an edit or a retry.
 
+import { sameData } from "../../../core/compare.ts";
+import { keeperDriverName } from "../../../core/driver/names.ts";
+import { uploadsOf } from "../../../core/group/plan.ts";
+import type { RetryOptions } from "../../../core/group/view.ts";
+import { hasPinnedPlan } from "../../../core/older-data/unpinned-run.ts";
 import {
   assertInputAllowed,
   assertNoneReserved,
@@ -7,19 +12,14 @@ import {
   assertTagsKept,
   type InputRules,
   isPassed,
-} from "../../../core/access/restriction.ts";
-import { driverWithin } from "../../../core/access/rights.ts";
-import { sameData } from "../../../core/compare.ts";
-import { keeperDriverName } from "../../../core/driver/names.ts";
-import { uploadsOf } from "../../../core/group/plan.ts";
-import type { RetryOptions } from "../../../core/group/view.ts";
-import type { NotifyRule } from "../../../core/notify/rule.ts";
-import { hasPinnedPlan } from "../../../core/older-data/unpinned-run.ts";
+} from "../../../core/rights/restriction.ts";
+import { driverWithin } from "../../../core/rights/rights.ts";
+import type { FileReference } from "../../../core/spec/file-reference.ts";
+import type { NotifyRule } from "../../../core/spec/notify-rule.ts";
+import type { TaskSpec } from "../../../core/spec/spec.ts";
+import type { QueuedSubmission, Submission } from "../../../core/spec/submission.ts";
+import { changeUserFields, type UserFieldName } from "../../../core/spec/user-fields.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
-import type { FileReference } from "../../../core/task/file-reference.ts";
-import type { TaskSpec } from "../../../core/task/spec.ts";
-import type { QueuedSubmission, Submission } from "../../../core/task/submission.ts";
-import { changeUserFields, type UserFieldName } from "../../../core/task/user-fields.ts";
 import { requireBlob } from "../../groups/availability.ts";
 import type { PlansDeps } from "../../groups/plans.ts";
 import { defaultRule } from "../../schedules/alerts.ts";

@@ -1,4 +1,9 @@
 import { submitterNames } from "../../../core/access/owner.ts";
+import { BlanketError } from "../../../core/errors.ts";
+import type { EventView } from "../../../core/events/event.ts";
+import type { MembersView } from "../../../core/group/view.ts";
+import type { TaskId } from "../../../core/ids.ts";
+import type { Why } from "../../../core/placement/explanation.ts";
 import {
   assertAnyUploadAllowed,
   assertOutputsAccepted,
@@ -7,16 +12,11 @@ import {
   inputRulesOf,
   type InputRules,
   withoutOtherTasks,
-} from "../../../core/access/restriction.ts";
-import { BlanketError } from "../../../core/errors.ts";
-import type { EventView } from "../../../core/events/event.ts";
-import type { DependencyRequest } from "../../../core/group/dependency.ts";
-import type { MembersView } from "../../../core/group/view.ts";
-import type { TaskId } from "../../../core/ids.ts";
-import type { Why } from "../../../core/placement/explanation.ts";
+} from "../../../core/rights/restriction.ts";
+import type { DependencyRequest } from "../../../core/spec/dependency.ts";
+import type { TaskSpec } from "../../../core/spec/spec.ts";
+import type { QueuedSubmission } from "../../../core/spec/submission.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
-import type { TaskSpec } from "../../../core/task/spec.ts";
-import type { QueuedSubmission } from "../../../core/task/submission.ts";
 import type { EventItem } from "../../../ports/control/events.ts";
 import type { RestrictedControl, RestrictionControl } from "../../../ports/control/restricted.ts";
 import type { UploadControl } from "../../../ports/control/submit.ts";

@@ -1,7 +1,7 @@
 import type { TokenWork } from "../../../core/access/token-view.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
-import type { TaskSpec } from "../../../core/task/spec.ts";
+import type { TaskSpec } from "../../../core/spec/spec.ts";
 import { isFinal, ownState } from "../../../core/task/state.ts";
 import type { ScheduleControl } from "../../../ports/control/schedules.ts";
 import type { NamedIndex } from "../../replica/named-index.ts";

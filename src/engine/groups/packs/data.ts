@@ -1,9 +1,9 @@
 import { indexesOf } from "../../../core/group/inline-items.ts";
 import type { Plan } from "../../../core/group/plan.ts";
-import { decodeCodes, itemCodes, type PackEnd } from "../../../core/pack/pack.ts";
-import { stateOfCode } from "../../../core/pack/states.ts";
+import type { FileReference } from "../../../core/spec/file-reference.ts";
+import { decodeCodes, itemCodes, type PackEnd } from "../../../core/spec/pack.ts";
 import type { Environment } from "../../../core/task-type/environment.ts";
-import type { FileReference } from "../../../core/task/file-reference.ts";
+import { stateOfCode } from "../../../core/task/item-states.ts";
 import { finalOutcome } from "../../../core/task/late-outcome.ts";
 import { readWhole } from "../../files/blob-text.ts";
 import { lagging, requireBlob } from "../availability.ts";

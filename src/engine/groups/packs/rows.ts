@@ -1,5 +1,5 @@
-import { countCodes, decodeCodes, successCodes } from "../../../core/pack/pack.ts";
-import type { KnownPack } from "../../../core/pack/states.ts";
+import { countCodes, decodeCodes, successCodes } from "../../../core/spec/pack.ts";
+import type { KnownPack } from "../../../core/task/item-states.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { Row } from "../../replica/rows/row.ts";
 import { countingRows, missingMembers, roundOf, type StepOf } from "../member-rows.ts";

@@ -1,9 +1,9 @@
 import { assert } from "../../../core/errors.ts";
 import type { Items } from "../../../core/group/items.ts";
-import type { Membership } from "../../../core/group/progress.ts";
-import { decodeCodes, itemCodes } from "../../../core/pack/pack.ts";
 import type { EndLine, HeadLine } from "../../../core/pack/report.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
+import { decodeCodes, itemCodes } from "../../../core/spec/pack.ts";
+import type { Membership } from "../../../core/spec/progress.ts";
 import { lagging } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
 import type { StepOf } from "../member-rows.ts";

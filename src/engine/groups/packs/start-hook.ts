@@ -1,12 +1,12 @@
-import { boundedTimeout } from "../../../core/access/timeout-max.ts";
 import { sameData } from "../../../core/compare.ts";
 import { memberEnvironment } from "../../../core/group/member-records.ts";
-import type { Membership } from "../../../core/group/progress.ts";
 import { hexOf } from "../../../core/ids.ts";
-import { decodeCodes, itemCodes, type Pack } from "../../../core/pack/pack.ts";
 import { type Manifest, type ManifestItem, shieldPrefix } from "../../../core/pack/report.ts";
+import { decodeCodes, itemCodes, type Pack } from "../../../core/spec/pack.ts";
+import type { Membership } from "../../../core/spec/progress.ts";
+import type { TaskSpec } from "../../../core/spec/spec.ts";
+import { boundedTimeout } from "../../../core/spec/timeout-max.ts";
 import { maskValue } from "../../../core/task-type/mask.ts";
-import type { TaskSpec } from "../../../core/task/spec.ts";
 import type { RunRequest } from "../../../ports/runner.ts";
 import { errorMessage } from "../../base/session.ts";
 import { type AttemptPlanDeps, fillDirectory } from "../../execution/attempt-plan.ts";

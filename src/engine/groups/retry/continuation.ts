@@ -1,11 +1,11 @@
 import { undefinedIf } from "../../../core/errors.ts";
 import { pipelinesFeature } from "../../../core/features.ts";
 import { isGang } from "../../../core/gang/gang.ts";
-import type { Progress } from "../../../core/group/progress.ts";
 import { retryViews } from "../../../core/group/rounds.ts";
 import type { StepRetryView } from "../../../core/group/view.ts";
-import { type TaskRecord, withSpec } from "../../../core/task/record.ts";
-import { requiring, type TaskSpec } from "../../../core/task/spec.ts";
+import { type TaskRecord, withSpec } from "../../../core/record/record.ts";
+import type { Progress } from "../../../core/spec/progress.ts";
+import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
 import type { InputsDeps } from "../inputs.ts";
 import { stepChanges } from "../step-changes.ts";
 import { knownProgress, type KnownProgressDeps } from "./known-progress.ts";

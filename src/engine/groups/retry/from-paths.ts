@@ -6,16 +6,11 @@ import { BlanketError } from "../../../core/errors.ts";
 import { preciseRetriesFeature } from "../../../core/features.ts";
 import { isGang } from "../../../core/gang/gang.ts";
 import { isGroup, type Plan, type PlanStep } from "../../../core/group/plan.ts";
-import {
-  type InnerPath,
-  type Progress,
-  stepCodes,
-  wholeRun,
-} from "../../../core/group/progress.ts";
 import type { Redo, StepChange } from "../../../core/group/rounds.ts";
 import { limits } from "../../../core/limits.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
-import { requiring, type TaskSpec } from "../../../core/task/spec.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
+import { type InnerPath, type Progress, stepCodes, wholeRun } from "../../../core/spec/progress.ts";
+import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { Row } from "../../replica/rows/row.ts";
 import { lagging } from "../availability.ts";

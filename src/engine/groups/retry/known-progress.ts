@@ -1,8 +1,8 @@
 import { countEnds, withCode } from "../../../core/group/advance.ts";
 import type { MemberState } from "../../../core/group/member-state.ts";
 import type { Plan } from "../../../core/group/plan.ts";
-import { type Progress, stepCodes, type Tally } from "../../../core/group/progress.ts";
-import { type TaskRecord, withSpec } from "../../../core/task/record.ts";
+import { type TaskRecord, withSpec } from "../../../core/record/record.ts";
+import { type Progress, stepCodes, type Tally } from "../../../core/spec/progress.ts";
 import type { MemberStates } from "../../query/member-states.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { successesOf, type StepOf } from "../member-rows.ts";

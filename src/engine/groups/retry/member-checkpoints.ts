@@ -5,8 +5,8 @@ import { undefinedIf } from "../../../core/errors.ts";
 import { stillCounts } from "../../../core/group/rounds.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import { keptCheckpoint } from "../../../core/older-data/unkept-checkpoint.ts";
-import { passedOn } from "../../../core/output/checkpoint.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
+import { passedOn } from "../../../core/spec/checkpoint.ts";
 import { ownState } from "../../../core/task/state.ts";
 import type { InputsDeps } from "../inputs.ts";
 

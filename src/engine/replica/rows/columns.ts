@@ -5,7 +5,7 @@ import {
   unpackId,
   withRoom,
 } from "../../../core/reconcile/id-table.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
 import { parseShape, type Row, type RowFacts, type Shape } from "./row.ts";
 
 /** Size limit of the cache through which tasks share a shape. It starts anew when it is full. */

@@ -1,18 +1,18 @@
-import type { CleanupOf } from "../../../core/cleanup/rule.ts";
 import { userTags } from "../../../core/features.ts";
-import { unended } from "../../../core/group/dependency.ts";
-import type { Membership } from "../../../core/group/progress.ts";
 import type { NodeId, TaskId } from "../../../core/ids.ts";
 import { writtenPath } from "../../../core/output/creates.ts";
 import { referencedFiles } from "../../../core/output/referenced-files.ts";
-import { type KnownPack, knownPack } from "../../../core/pack/states.ts";
+import { hasHoldings } from "../../../core/record/holder.ts";
+import { isAutomatic } from "../../../core/record/kind.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
 import type { Value } from "../../../core/register/value.ts";
+import type { CleanupOf } from "../../../core/spec/cleanup-rule.ts";
+import { unended } from "../../../core/spec/dependency.ts";
+import type { Membership } from "../../../core/spec/progress.ts";
+import type { TaskSpec } from "../../../core/spec/spec.ts";
 import { type ReservedTime, reservedTime } from "../../../core/stats/reserved-time.ts";
-import { hasHoldings } from "../../../core/task/holder.ts";
-import { isAutomatic } from "../../../core/task/kind.ts";
+import { type KnownPack, knownPack } from "../../../core/task/item-states.ts";
 import { chosenRetentionMs, finishedAt, leavesAt } from "../../../core/task/leaves-at.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
-import type { TaskSpec } from "../../../core/task/spec.ts";
 import { ownState, type TaskState } from "../../../core/task/state.ts";
 
 /** Closed tasks are grouped by their final state. A group that has started counts as claimed. */

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../../core/errors.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import { createIdTable, type IdTable } from "../../../core/reconcile/id-table.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
 import type { Store, StoreOperation } from "../../../ports/store.ts";
 import { chunksOf } from "../../base/chunks.ts";
 import { type Ledger, stampOf } from "./ledger.ts";

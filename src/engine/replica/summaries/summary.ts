@@ -2,12 +2,12 @@ import { orderIn } from "../../../core/cleanup/order.ts";
 import { isGroup } from "../../../core/group/plan.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import { type Digest, recordDigest } from "../../../core/reconcile/digest.ts";
+import { traitsOf } from "../../../core/record/kind.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
 import { type TaskTimes, timesOf } from "../../../core/stats/count-record.ts";
 import type { EndKind } from "../../../core/stats/view.ts";
-import type { SummaryBlock } from "../../../core/stored-tables.ts";
-import { traitsOf } from "../../../core/task/kind.ts";
+import type { SummaryBlock } from "../../../core/store/tables.ts";
 import { finishedAt } from "../../../core/task/leaves-at.ts";
-import type { TaskRecord } from "../../../core/task/record.ts";
 import { type RowFacts, rowFactsOf } from "../rows/row.ts";
 
 /** Raise it when a summary's contents or their meaning change. Nodes then rebuild theirs. */

@@ -2,8 +2,8 @@ import { useState } from "preact/hooks";
 
 import { shortIdDigits } from "../../../core/ids.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
-import type { TaskUsageView } from "../../../core/resources/usage-view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { TaskUsageView } from "../../../core/task/usage-view.ts";
 import type { WorkerState, WorkerView } from "../../../core/worker.ts";
 import { cpuPercent, liveUsageOf, memoryText } from "../../../present/usage.ts";
 import { api } from "../../api/request.ts";

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 
 import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
-import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
+import { isSubmittedType } from "../../../core/spec/submitted-file.ts";
 import { counted } from "../../../present/count.ts";
 import { api } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";

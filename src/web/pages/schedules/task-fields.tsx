@@ -1,5 +1,5 @@
 import { wrapperWarnings } from "../../../core/schedule/cron-wrapper.ts";
-import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
+import { isSubmittedType } from "../../../core/spec/submitted-file.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { formType } from "../../task-form/form-type.ts";
 import { OptionSections } from "../../task-form/option-sections.tsx";

@@ -1,4 +1,4 @@
-import { inputRulesOf } from "../../../core/access/restriction.ts";
+import { inputRulesOf } from "../../../core/rights/restriction.ts";
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
 import type { OptionName } from "../../task-form/options.ts";
 import { refusedIfRestricted } from "../../task-form/restricted.ts";

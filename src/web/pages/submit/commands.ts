@@ -1,4 +1,4 @@
-import { executableType } from "../../../core/task/file-reference.ts";
+import { executableType } from "../../../core/spec/file-reference.ts";
 import { shellWord } from "../../../present/shell-word.ts";
 import { commandVariable, isCommand } from "../../task-form/form-type.ts";
 import { options } from "../../task-form/options.ts";

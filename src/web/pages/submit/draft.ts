@@ -1,5 +1,5 @@
+import type { ListedUpload } from "../../../core/spec/file-reference.ts";
 import { isMasked, masked } from "../../../core/task-type/mask.ts";
-import type { ListedUpload } from "../../../core/task/file-reference.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { shellWord } from "../../../present/shell-word.ts";
 import type { VariableRow } from "../../task-form/changes.ts";

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../../core/errors.ts";
+import { executableType } from "../../../core/spec/file-reference.ts";
 import { isMasked } from "../../../core/task-type/mask.ts";
-import { executableType } from "../../../core/task/file-reference.ts";
 import { type FormType, isCommand } from "../../task-form/form-type.ts";
 import { optionNames, options, type OptionName, type Problems } from "../../task-form/options.ts";
 import { nested, optionAt, readOption } from "../../task-form/texts.ts";

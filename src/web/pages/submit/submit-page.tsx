@@ -2,8 +2,8 @@ import { useLocation } from "preact-iso";
 import { useEffect, useState } from "preact/hooks";
 
 import { endpoint } from "../../../client/api/endpoint.ts";
+import { type FileReference, parseFileList } from "../../../core/spec/file-reference.ts";
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
-import { type FileReference, parseFileList } from "../../../core/task/file-reference.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { taskName } from "../../../present/task-name.ts";
 import { api, open } from "../../api/request.ts";

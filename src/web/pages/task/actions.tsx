@@ -2,7 +2,7 @@ import type { ComponentProps } from "preact";
 import { useLocation } from "preact-iso";
 import { useState } from "preact/hooks";
 
-import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
+import { isSubmittedType } from "../../../core/spec/submitted-file.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { itemLines } from "../../../present/item-notes.ts";

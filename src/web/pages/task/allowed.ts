@@ -1,4 +1,4 @@
-import { isSubmittedType } from "../../../core/task-type/submitted-file.ts";
+import { isSubmittedType } from "../../../core/spec/submitted-file.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 

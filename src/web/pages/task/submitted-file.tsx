@@ -1,6 +1,6 @@
 import { endpoint } from "../../../client/api/endpoint.ts";
 import { shortIdDigits } from "../../../core/ids.ts";
-import { submittedFileOf } from "../../../core/task-type/submitted-file.ts";
+import { submittedFileOf } from "../../../core/spec/submitted-file.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { open } from "../../api/request.ts";

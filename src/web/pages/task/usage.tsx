@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 
-import type { TaskGpuView } from "../../../core/resources/usage-view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { TaskGpuView } from "../../../core/task/usage-view.ts";
 import { shortDuration } from "../../../present/times.ts";
 import {
   cardsOf,

@@ -1,5 +1,5 @@
 import type { Body } from "../../../client/api/endpoint.ts";
-import { statesNamed } from "../../../core/input/state-words.ts";
+import { statesNamed } from "../../../core/task/state-words.ts";
 import type { TaskState } from "../../../core/task/state.ts";
 
 /** Query parameters of `GET /task/`, which are also those of the page's URL. */

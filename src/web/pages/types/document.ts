@@ -1,7 +1,7 @@
 // Reads the keys of a type's file. The file may be invalid, so any key can have any value.
 
-import { stepConditions } from "../../../core/group/dependency.ts";
 import { isTable } from "../../../core/input/is-table.ts";
+import { stepConditions } from "../../../core/spec/dependency.ts";
 import { masked } from "../../../core/task-type/mask.ts";
 import {
   type TaskTypeView,

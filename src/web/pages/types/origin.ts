@@ -1,5 +1,5 @@
 import { BlanketError } from "../../../core/errors.ts";
-import type { Definitions } from "../../../core/task-type/applied.ts";
+import type { Definitions } from "../../../core/named/applied-type.ts";
 import { api } from "../../api/request.ts";
 import { documentOf, tomlOf } from "./document.ts";
 

@@ -1,4 +1,4 @@
-import type { AppliedType } from "../../../core/task-type/applied.ts";
+import type { AppliedType } from "../../../core/named/applied-type.ts";
 import type { TypeProblem } from "../../../core/task-type/task-type.ts";
 import { messageOf } from "../../api/request.ts";
 import type { Check } from "../../api/use-check.ts";

@@ -3,9 +3,9 @@ import { useRef, useState } from "preact/hooks";
 
 import { precondition } from "../../../client/api/endpoint.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import type { AppliedType } from "../../../core/task-type/applied.ts";
+import type { AppliedType } from "../../../core/named/applied-type.ts";
+import { isTypeName, typeNameAdvice } from "../../../core/spec/type-name.ts";
 import type { TypeProblem } from "../../../core/task-type/task-type.ts";
-import { isTypeName, typeNameAdvice } from "../../../core/task-type/type-name.ts";
 import { api, messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { useCheck } from "../../api/use-check.ts";

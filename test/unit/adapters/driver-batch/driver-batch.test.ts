@@ -4,7 +4,7 @@ import { slurm } from "../../../../src/adapters/driver-batch/dialects/slurm.ts";
 import { createBatchDriver } from "../../../../src/adapters/driver-batch/driver-batch.ts";
 import type { StateFiles } from "../../../../src/adapters/driver-batch/state-files.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
-import type { RunEnd } from "../../../../src/core/journal.ts";
+import type { RunEnd } from "../../../../src/core/store/journal.ts";
 import { unreadableEntry } from "../../../../src/engine/recovery/recover-attempt.ts";
 import type { DriverRequest } from "../../../../src/ports/driver.ts";
 import { type BatchWorld, createBatchWorld, type FakeJob } from "../../../doubles/batch-world.ts";

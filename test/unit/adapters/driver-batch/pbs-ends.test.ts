@@ -9,7 +9,7 @@ import { pbs } from "../../../../src/adapters/driver-batch/dialects/pbs.ts";
 import { createBatchDriver } from "../../../../src/adapters/driver-batch/driver-batch.ts";
 import type { Seen } from "../../../../src/adapters/driver-batch/state.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
-import type { RunEnd } from "../../../../src/core/journal.ts";
+import type { RunEnd } from "../../../../src/core/store/journal.ts";
 import { unreadableEntry } from "../../../../src/engine/recovery/recover-attempt.ts";
 import { createBatchWorld } from "../../../doubles/batch-world.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";

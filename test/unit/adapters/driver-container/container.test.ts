@@ -11,8 +11,8 @@ import { readOptions } from "../../../../src/adapters/driver-container/options.t
 import { outcomeOf, parseReport } from "../../../../src/adapters/driver-container/outcome.ts";
 import type { ContainerRuntime } from "../../../../src/core/driver/container.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
-import type { RunEnd } from "../../../../src/core/journal.ts";
 import { readResources } from "../../../../src/core/resources/parse-resources.ts";
+import type { RunEnd } from "../../../../src/core/store/journal.ts";
 import type { DriverRequest } from "../../../../src/ports/driver.ts";
 
 const request: DriverRequest = {

@@ -5,8 +5,8 @@
 import { expect, it } from "vitest";
 
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
+import type { TaskSpec } from "../../../../src/core/spec/spec.ts";
 import { typeToRun } from "../../../../src/core/task-type/run-variables.ts";
-import type { TaskSpec } from "../../../../src/core/task/spec.ts";
 
 const load = (toml: string) => loadType("t", Buffer.from(toml));
 const cleanupOf = { attempt: 1 } as NonNullable<TaskSpec["cleanupOf"]>;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { userFieldFlags } from "../../../../src/cli/flags/user-fields.ts";
 import { policyFlags } from "../../../../src/cli/schedule/policy-flags.ts";
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
-import { userFieldViewNames } from "../../../../src/core/task/user-fields.ts";
+import { userFieldViewNames } from "../../../../src/core/spec/user-fields.ts";
 
 const tables = {
   type: 'command = "a"',

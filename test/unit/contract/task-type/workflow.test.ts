@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
-import { inputRulesOf } from "../../../../src/core/access/restriction.ts";
 import { limits } from "../../../../src/core/limits.ts";
+import { inputRulesOf } from "../../../../src/core/rights/restriction.ts";
 import { checkSubmission } from "../../../../src/core/task-type/environment.ts";
 import { maskTypeDocument } from "../../../../src/core/task-type/mask.ts";
 import { diffTypes } from "../../../../src/core/task-type/type-diff.ts";

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 
 import { parseNewToken } from "../../../../src/contract/rest/new-token.ts";
 import { isListed } from "../../../../src/core/access/local-access.ts";
-import { privateTask } from "../../../../src/core/access/privacy.ts";
+import { privateTask } from "../../../../src/core/rights/privacy.ts";
 import { hashOf } from "../../../../src/engine/api/access/bearers.ts";
 import { sha256 } from "../../../../src/node/sha256.ts";
 

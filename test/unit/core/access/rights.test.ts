@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 import { isForgettable } from "../../../../src/core/access/access-token.ts";
 import { credentialText, readCredential } from "../../../../src/core/access/credential.ts";
-import { changesWhatRuns } from "../../../../src/core/access/restriction.ts";
+import { changesWhatRuns } from "../../../../src/core/rights/restriction.ts";
 import {
   confinedRights,
   driverWithin,
@@ -12,7 +12,7 @@ import {
   narrowed,
   storedLimits,
   submitterRights,
-} from "../../../../src/core/access/rights.ts";
+} from "../../../../src/core/rights/rights.ts";
 
 const student = { token: "s", name: "student", scope: "submit", own: true, maxPriority: 0 };
 const tutor = { token: "t", name: "tutor", scope: "submit", maxPriority: 5 };

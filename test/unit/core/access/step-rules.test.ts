@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { overlapsIncluded, stepRulesOf } from "../../../../src/core/access/step-rules.ts";
+import { overlapsIncluded, stepRulesOf } from "../../../../src/core/rights/step-rules.ts";
 
 test.each([
   ["lib", "lib/run.py", true],

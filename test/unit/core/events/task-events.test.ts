@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import { taskEvents } from "../../../../src/core/events/task-events.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import { storedTask } from "../../../support/stored.ts";
 import { ada, claimed, closed, noon, open, spec } from "../../../support/values.ts";
 

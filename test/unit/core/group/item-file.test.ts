@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 
-import type { ItemFormat } from "../../../../src/core/group/array.ts";
 import {
   formatOfPath,
   readChecksums,
@@ -8,6 +7,7 @@ import {
   readStoredItems,
 } from "../../../../src/core/group/item-file.ts";
 import { limits } from "../../../../src/core/limits.ts";
+import type { ItemFormat } from "../../../../src/core/spec/array.ts";
 
 function read(content: string | Buffer, format: ItemFormat) {
   const items = readItemFile(Buffer.from(content), format, "in.txt");

@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { BlanketError } from "../../../../src/core/errors.ts";
-import { checkUploadPath, createUploadPaths } from "../../../../src/core/input/upload-path.ts";
+import { checkUploadPath, createUploadPaths } from "../../../../src/core/output/upload-path.ts";
 
 const pieces = ["..", ".", "/", "\\", "a", "b.txt", "C:", "\0", "~", "blanket.", "%2e", " ", "ü"];
 

@@ -10,8 +10,8 @@ import { webhookFormats } from "../../../../src/core/notify/channel.ts";
 import { webhookBody } from "../../../../src/core/notify/chat.ts";
 import { headline, messageText, messageVariables } from "../../../../src/core/notify/formats.ts";
 import { taskMessage, withLog } from "../../../../src/core/notify/message.ts";
+import { joinExtensionFields } from "../../../../src/core/record/extension-fields.ts";
 import { originLabel } from "../../../../src/core/schedule/imported.ts";
-import { joinExtensionFields } from "../../../../src/core/task/extension-fields.ts";
 import { ownerMailFindings } from "../../../../src/present/health/cluster.ts";
 import { shownTask } from "../../../support/shown.ts";
 

@@ -10,17 +10,17 @@ import { recordIn } from "../../../../src/adapters/store-level/stored-record.ts"
 import { parseCrontab } from "../../../../src/calendar/crontab.ts";
 import { nameEntries } from "../../../../src/cli/crontab/name-entries.ts";
 import { namesOf } from "../../../../src/core/access/owner.ts";
-import { withRightsOf } from "../../../../src/core/access/rights.ts";
-import { isOfBoot } from "../../../../src/core/journal.ts";
+import { outcomeCause } from "../../../../src/core/causes.ts";
 import { valueIn } from "../../../../src/core/named/named.ts";
 import { olderCause } from "../../../../src/core/older-data/reason-sentences.ts";
 import { scheduleOwner } from "../../../../src/core/older-data/schedule-creator.ts";
 import { journaledCharge } from "../../../../src/core/older-data/uncharged-attempt.ts";
 import { keptCheckpoint } from "../../../../src/core/older-data/unkept-checkpoint.ts";
 import { hasPinnedPlan } from "../../../../src/core/older-data/unpinned-run.ts";
+import { withRightsOf } from "../../../../src/core/rights/rights.ts";
 import { importedCommand } from "../../../../src/core/schedule/imported.ts";
 import { toDefinitionView } from "../../../../src/core/schedule/view.ts";
-import { outcomeCause } from "../../../../src/core/task/causes.ts";
+import { isOfBoot } from "../../../../src/core/store/journal.ts";
 
 const prefixes = { task: "task!", journal: "jrnl!" } as const;
 

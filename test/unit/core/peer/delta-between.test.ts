@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import { applyDelta, deltaBetween } from "../../../../src/core/peer/delta-between.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import { ada, claimed, closed, fresh, id, noon, open, spec } from "../../../support/values.ts";
 
 const start = {

@@ -5,7 +5,7 @@
 import { expect, it } from "vitest";
 
 import { digestText, recordDigest } from "../../../../src/core/reconcile/digest.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import { ada, claimed, fresh, id, noon, open, spec } from "../../../support/values.ts";
 
 const start = {

@@ -1,8 +1,8 @@
 /** Goal: amounts are read exactly, and a bad one is refused with its key and advice. */
 import { expect, it } from "vitest";
 
-import { assertInputAllowed, inputRulesOf } from "../../../../src/core/access/restriction.ts";
 import { readResources } from "../../../../src/core/resources/parse-resources.ts";
+import { assertInputAllowed, inputRulesOf } from "../../../../src/core/rights/restriction.ts";
 
 function read(table: Record<string, unknown>, holder: "task" | "node" = "task") {
   const problems: Record<string, string> = {};

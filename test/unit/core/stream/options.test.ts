@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { withStreamOptions } from "../../../../src/core/stream/options.ts";
+import { withStreamOptions } from "../../../../src/core/spec/stream-options.ts";
 
 type Spec = Parameters<typeof withStreamOptions>[0];
 const applied = (fields: Partial<Spec>) =>

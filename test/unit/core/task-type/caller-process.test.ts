@@ -9,7 +9,7 @@ import {
   callerText,
   scriptVariables,
   softLimitsIn,
-} from "../../../../src/core/task/caller-process.ts";
+} from "../../../../src/core/task-type/caller-process.ts";
 import { needs } from "../../../support/needs.ts";
 
 describe.each([

@@ -6,6 +6,7 @@
 import { describe, expect, it } from "vitest";
 
 import { limits } from "../../../../src/core/limits.ts";
+import { noRetry } from "../../../../src/core/spec/spec.ts";
 import {
   checkSubmission,
   environmentError,
@@ -15,7 +16,6 @@ import {
 } from "../../../../src/core/task-type/environment.ts";
 import type { TaskType, Variable } from "../../../../src/core/task-type/task-type.ts";
 import { parseTemplate } from "../../../../src/core/task-type/template.ts";
-import { noRetry } from "../../../../src/core/task/spec.ts";
 
 function typeOf(command: string, variables: readonly Variable[] = []): TaskType {
   const reading = parseTemplate(command, "bash");

@@ -5,10 +5,10 @@
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
+import type { Epoch } from "../../../../src/core/record/chain.ts";
+import { joinRecords } from "../../../../src/core/record/join.ts";
+import type { Started, TaskRecord } from "../../../../src/core/record/record.ts";
 import type { Outcome } from "../../../../src/core/register/value.ts";
-import type { Epoch } from "../../../../src/core/task/chain.ts";
-import { joinRecords } from "../../../../src/core/task/join.ts";
-import type { Started, TaskRecord } from "../../../../src/core/task/record.ts";
 import {
   ada,
   ben,

@@ -4,8 +4,8 @@
  */
 import { expect, it } from "vitest";
 
+import type { OnLost } from "../../../../src/core/spec/user-fields.ts";
 import { whyOwnerAway } from "../../../../src/core/task/lost-owner.ts";
-import type { OnLost } from "../../../../src/core/task/user-fields.ts";
 
 it.each<[OnLost, stop: boolean, awayMs: number, phrase: string]>([
   ["hold", false, 240_000, "4m; a second start is not safe"],

@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from "vitest";
 
 import { taskTypeSchema } from "../../../../src/contract/task-type/schema.ts";
 import { stepSchema } from "../../../../src/contract/task-type/step-schema.ts";
-import { fileKeys } from "../../../../src/core/access/file-rights.ts";
+import { fileKeys } from "../../../../src/core/rights/file-rights.ts";
 import { startFileCluster } from "../../../support/file-cluster.ts";
 
 const refused = { code: "SCOPE_EXCEEDED" };

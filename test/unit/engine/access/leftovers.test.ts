@@ -1,7 +1,7 @@
 /** Goal: tokens and schedules that outlast a conversion or their person come with advice. */
 import { expect, test } from "vitest";
 
-import { loginOf } from "../../../../src/core/access/rights.ts";
+import { loginOf } from "../../../../src/core/rights/rights.ts";
 import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { isolationFindings } from "../../../../src/present/health/isolation.ts";
 import { createFakeAccounts } from "../../../doubles/accounts.ts";

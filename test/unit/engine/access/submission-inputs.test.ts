@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 
 import { tarOf } from "../../../../src/archive/pack.ts";
-import { restrictedFields } from "../../../../src/core/access/restriction.ts";
-import type { UserFields } from "../../../../src/core/task/user-fields.ts";
+import { restrictedFields } from "../../../../src/core/rights/restriction.ts";
+import type { UserFields } from "../../../../src/core/spec/user-fields.ts";
 import { after, range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const own = `allow_uploads = ["data", "inputs", "items.csv", ".blanket", "blanket.output"]

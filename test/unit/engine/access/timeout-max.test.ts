@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
 import { reportName } from "../../../../src/core/pack/report.ts";
-import { submittedFilePath } from "../../../../src/core/task-type/submitted-file.ts";
+import { submittedFilePath } from "../../../../src/core/spec/submitted-file.ts";
 import { storeFeatures } from "../../../support/address-book.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { loginOf } from "../../../../src/core/access/rights.ts";
+import { loginOf } from "../../../../src/core/rights/rights.ts";
 import { range } from "../../../support/group-cluster.ts";
 import { gpus, hourMs, minuteMs, startLab } from "../../../support/kept-room.ts";
 

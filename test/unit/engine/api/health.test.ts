@@ -5,7 +5,7 @@
  */
 import { beforeEach, expect, it } from "vitest";
 
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
 let cluster: VirtualCluster<"rabbit" | "otter">;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { loginOf } from "../../../../src/core/access/rights.ts";
+import { loginOf } from "../../../../src/core/rights/rights.ts";
 import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 
 import { verifyBackup } from "../../../../src/archive/backup-lines.ts";
 import { restoredReason } from "../../../../src/core/backup/backup.ts";
-import { notifyEvents } from "../../../../src/core/notify/rule.ts";
+import { notifyEvents } from "../../../../src/core/spec/notify-rule.ts";
 import { actionStates } from "../../../../src/core/task/bulk-action.ts";
 import { after, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import {

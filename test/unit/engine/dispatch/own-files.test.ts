@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 
 /** Goal: a task avoids nodes with another copy of its directory, or without its person's home. */
-import { directoryNeed } from "../../../../src/core/task/local-directory.ts";
+import { directoryNeed } from "../../../../src/core/placement/local-directory.ts";
 import { createFakeAccounts } from "../../../doubles/accounts.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 

@@ -6,8 +6,8 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
-import { formatFileList } from "../../../../src/core/task/file-reference.ts";
-import type { Submission } from "../../../../src/core/task/submission.ts";
+import { formatFileList } from "../../../../src/core/spec/file-reference.ts";
+import type { Submission } from "../../../../src/core/spec/submission.ts";
 import { storeText } from "../../../../src/engine/files/blob-text.ts";
 import { names, others, startCopyCluster } from "../../../support/copy-cluster.ts";
 import { createEngineWorld } from "../../../support/engine-world.ts";

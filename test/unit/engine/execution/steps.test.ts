@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
-import { formatFileList } from "../../../../src/core/task/file-reference.ts";
-import { noRetry, type TaskSpec } from "../../../../src/core/task/spec.ts";
+import { formatFileList } from "../../../../src/core/spec/file-reference.ts";
+import { noRetry, type TaskSpec } from "../../../../src/core/spec/spec.ts";
 import { storeText } from "../../../../src/engine/files/blob-text.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 import { taskIdAt } from "../../../support/stored.ts";

@@ -6,7 +6,7 @@
  */
 import { describe, expect, it, vi } from "vitest";
 
-import type { Submission } from "../../../../src/core/task/submission.ts";
+import type { Submission } from "../../../../src/core/spec/submission.ts";
 import type { Voice } from "../../../sim/network/voice.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";

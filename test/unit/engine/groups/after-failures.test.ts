@@ -5,8 +5,8 @@
 import { expect, test } from "vitest";
 
 import { reopened } from "../../../../src/core/group/reopen.ts";
+import { createRequestOf } from "../../../../src/core/record/create-request.ts";
 import { answer } from "../../../../src/core/register/acceptor.ts";
-import { createRequestOf } from "../../../../src/core/task/create-request.ts";
 import { after, range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const alone = ["rabbit"];

@@ -7,7 +7,7 @@
 import { expect, test } from "vitest";
 
 import { packHint } from "../../../../src/cli/groups/pack-hint.ts";
-import { takePacks } from "../../../../src/core/pack/tally.ts";
+import { takePacks } from "../../../../src/core/group/pack-tally.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const step = '[steps.work]\ncommand = "work"\npack = 4\n';

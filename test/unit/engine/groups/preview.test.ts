@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 
-import type { Submission } from "../../../../src/core/task/submission.ts";
+import type { Submission } from "../../../../src/core/spec/submission.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 async function start() {

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { defaultEvents } from "../../../../src/core/notify/rule.ts";
+import { defaultEvents } from "../../../../src/core/spec/notify-rule.ts";
 import { mostAtOnce, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
 const alone = ["rabbit"];

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 
-import { assertInputAllowed, inputRulesOf } from "../../../../src/core/access/restriction.ts";
 import { orUndefined } from "../../../../src/core/errors.ts";
 import { limits } from "../../../../src/core/limits.ts";
+import { assertInputAllowed, inputRulesOf } from "../../../../src/core/rights/restriction.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { notify, startNotifying as start } from "../../../support/notifying-cluster.ts";
 

@@ -7,8 +7,8 @@ import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import type { Value } from "../../../../src/core/register/value.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
 import { createReplica, type Replica } from "../../../../src/engine/replica/replica.ts";
 import { parseTaskReference } from "../../../../src/engine/replica/resolve-id.ts";
 import { sha256 } from "../../../../src/node/sha256.ts";

@@ -5,8 +5,8 @@
  */
 import { describe, expect, it } from "vitest";
 
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import type { Value } from "../../../../src/core/register/value.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
 import { firstSince } from "../../../../src/engine/replica/rows/row-list.ts";
 import { createTaskIndex, type TaskIndex } from "../../../../src/engine/replica/task-index.ts";
 import { storedTask, taskIdAt } from "../../../support/stored.ts";

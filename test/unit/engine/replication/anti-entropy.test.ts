@@ -6,7 +6,7 @@
 import { expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import type { Machine } from "../../../sim/host/machine.ts";
 import type { Voice } from "../../../sim/network/voice.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";

@@ -5,7 +5,7 @@
 import { expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 it("a task with attempts too large for a frame is told without them, and holds up no newcomer", async () => {

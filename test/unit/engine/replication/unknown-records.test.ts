@@ -7,8 +7,8 @@ import { beforeEach, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
 import type { PeerMessage } from "../../../../src/core/peer/message.ts";
-import { noType } from "../../../../src/core/task/kind.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
+import { noType } from "../../../../src/core/record/kind.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const id = "00000000-0000-8000-8000-000000000000" as TaskId;

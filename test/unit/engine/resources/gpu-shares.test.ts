@@ -9,7 +9,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { readResources } from "../../../../src/core/resources/parse-resources.ts";
 import { countThatFit } from "../../../../src/core/resources/room.ts";
-import type { Submission } from "../../../../src/core/task/submission.ts";
+import type { Submission } from "../../../../src/core/spec/submission.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 
 import type { Resources } from "../../../../src/core/resources/resources.ts";
-import type { Submission } from "../../../../src/core/task/submission.ts";
+import type { Submission } from "../../../../src/core/spec/submission.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 
 const GB = 1e9;

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { NodeId, TaskId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import { hasGone } from "../../../../src/core/register/gone.ts";
-import type { TableName } from "../../../../src/core/stored-tables.ts";
+import type { TableName } from "../../../../src/core/store/tables.ts";
 import type { EnginePorts } from "../../../../src/engine/base/ports.ts";
 import { keySpaceId } from "../../../../src/engine/consensus/key-space.ts";
 import { sha256 } from "../../../../src/node/sha256.ts";

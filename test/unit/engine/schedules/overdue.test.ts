@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 
 import { scheduleCells } from "../../../../src/cli/schedule/render-list.ts";
 import { explainSchedule } from "../../../../src/cli/schedule/why.ts";
-import { defaultEvents } from "../../../../src/core/notify/rule.ts";
+import { defaultEvents } from "../../../../src/core/spec/notify-rule.ts";
 import { scheduleFindings } from "../../../../src/present/health/cluster.ts";
 import { definitionOf } from "../../../sim/users/schedules.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";

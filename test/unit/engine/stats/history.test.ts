@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 
 import { limits } from "../../../../src/core/limits.ts";
+import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import type { Value } from "../../../../src/core/register/value.ts";
 import { binOf, summarize } from "../../../../src/core/stats/histogram.ts";
-import type { TaskRecord } from "../../../../src/core/task/record.ts";
 import { createStatsHistory } from "../../../../src/engine/stats/history.ts";
 import { ada, claimed, closed, fresh, id, noon, spec } from "../../../support/values.ts";
 

@@ -8,9 +8,9 @@ import { loadType } from "../../../../src/config/task-type/load-type.ts";
 import { parseUserFields } from "../../../../src/contract/rest/user-fields.ts";
 import { optionKeys } from "../../../../src/contract/task-type/spellings.ts";
 import { rootRefusal } from "../../../../src/core/driver/accounts.ts";
+import { userFieldViewNames } from "../../../../src/core/spec/user-fields.ts";
 import { runLine } from "../../../../src/core/stream/run-line.ts";
 import { assertOthersMayEdit } from "../../../../src/core/task/sealed-environment.ts";
-import { userFieldViewNames } from "../../../../src/core/task/user-fields.ts";
 import { refusedIfRestricted } from "../../../../src/web/task-form/restricted.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 

@@ -5,7 +5,7 @@
  */
 import { beforeEach, expect, it } from "vitest";
 
-import type { Submission } from "../../../../src/core/task/submission.ts";
+import type { Submission } from "../../../../src/core/spec/submission.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const others = ["otter", "badger"] as const;

@@ -1,7 +1,7 @@
 import { useMemo, useState } from "preact/hooks";
 
-import type { UsageHistoryView } from "../../../../core/resources/usage-view.ts";
 import type { TaskView } from "../../../../core/task/task-view.ts";
+import type { UsageHistoryView } from "../../../../core/task/usage-view.ts";
 import { useQuery } from "../../../api/use-query.ts";
 import { Empty, Loaded } from "../../../ui/states.tsx";
 import { Chart } from "../../overview/chart.tsx";

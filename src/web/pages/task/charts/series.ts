@@ -1,4 +1,4 @@
-import type { AttemptUsageView, UsagePointView } from "../../../../core/resources/usage-view.ts";
+import type { AttemptUsageView, UsagePointView } from "../../../../core/task/usage-view.ts";
 import { type ChartSpec, formatValue, type Timeline } from "../../overview/chart-data.ts";
 
 type Figure = Exclude<keyof UsagePointView, "at" | "durationMs">;

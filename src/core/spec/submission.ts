@@ -1,0 +1,61 @@
+import type { Rights, Person } from "../access/owner.ts";
+import type { Requirements } from "../features.ts";
+import type { TaskId } from "../ids.ts";
+import type { ArrayRequest } from "./array.ts";
+import type { DependencyRequest } from "./dependency.ts";
+import type { FileReference } from "./file-reference.ts";
+import type { RetryPolicy } from "./spec.ts";
+import type { UserFields } from "./user-fields.ts";
+
+/** A submission that has passed schema validation only. Times are in unix milliseconds. */
+export interface Submission extends Partial<UserFields>, Requirements {
+  readonly type: string;
+  readonly environment: Readonly<Record<string, string>>;
+  /** The caller's own variables, in plain text. They must never be stored like this. */
+  readonly sealedEnvironment?: Readonly<Record<string, string>>;
+  readonly tags: readonly string[];
+  readonly key?: string;
+  /** Uploads, whose content is already stored. */
+  readonly files: readonly FileReference[];
+  readonly after?: readonly DependencyRequest[];
+  readonly array?: ArrayRequest;
+  /** Runs the task as a gang on this many nodes. */
+  readonly gang?: number;
+  /** See `TaskSpec.inherits`. */
+  readonly inherits?: readonly string[];
+}
+
+/** A submission with the fields that the node adds. Its key does not compare those. */
+export type QueuedSubmission = Submission & {
+  readonly publishTo?: string;
+  readonly owner?: string;
+  readonly submittedFrom?: TaskId | undefined;
+  readonly rights?: Rights | undefined;
+  readonly person?: Person;
+  /** Takes the place of `sealedEnvironment`. */
+  readonly sealed?: FileReference;
+};
+
+/** The part of a submission that is checked against its task type. */
+export type PlainSubmission = Omit<
+  Submission,
+  "after" | "array" | "inherits" | "sealedEnvironment"
+>;
+
+/** How a submission that is part of a group, or waits for other tasks, is checked. */
+export interface CheckContext {
+  /**
+   * Variables with one of these prefixes need no value yet, because an item or result sets them.
+   */
+  readonly deferred?: readonly string[];
+  /** Checks it against this inline step of its type. */
+  readonly step?: string;
+  /** It will get a sealed environment. */
+  readonly isSealed?: boolean;
+  /** The workflows that it is a step of, outermost first. */
+  readonly within?: readonly string[];
+  /** The policy of the step that runs this workflow, for the steps that have none. */
+  readonly retry?: RetryPolicy;
+  /** The account that will run its commands. Absent for the task user. */
+  readonly runsAs?: string;
+}
