@@ -1,5 +1,5 @@
 import { encodedName } from "../core/file-name.ts";
-import type { GroupFieldsView } from "../core/group/view.ts";
+import type { GroupFieldsView } from "../core/task/group-view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import { endpoint, type Params } from "./api/endpoint.ts";

@@ -3,7 +3,8 @@ export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.
 export type { EventView } from "../core/events/event.ts";
 export type { GpusView, GpuView } from "../core/gpu/view.ts";
 export type { Why } from "../core/placement/explanation.ts";
-export type { GroupView, MembersView, StepRetryView, StepView } from "../core/group/view.ts";
+export type { GroupView } from "../core/task/group-view.ts";
+export type { MembersView, StepRetryView, StepView } from "../core/group/view.ts";
 export type { Finding, HealthReport } from "../core/health/finding.ts";
 export type { UsageHistoryView, UsageView } from "../core/task/usage-view.ts";
 export type { OpenCommandsView } from "../core/stream/commands.ts";

@@ -1,5 +1,5 @@
+import { backoffMs } from "../core/backoff.ts";
 import { pluginProblem, type PluginStatus } from "../core/plugin/plugin.ts";
-import { backoffMs } from "../core/task/retry.ts";
 import type { Log } from "../ports/log.ts";
 import type { PluginLaunch } from "./child.ts";
 import {

@@ -1,5 +1,5 @@
-import { causeOf } from "../core/causes.ts";
 import type { StepView } from "../core/group/view.ts";
+import { causeOf } from "../core/task/cause-of.ts";
 import { isFinal, type TaskState, taskStates } from "../core/task/state.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 

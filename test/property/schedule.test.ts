@@ -4,14 +4,14 @@ import { expect, test } from "vitest";
 import { timetable } from "../../src/calendar/calendar.ts";
 import { parseSchedule } from "../../src/contract/rest/schedule.ts";
 import { withSettings } from "../../src/core/schedule/change.ts";
+import { stepSchedule } from "../../src/core/schedule/step.ts";
+import { timingOf } from "../../src/core/schedule/ticks.ts";
+import { toDefinitionView } from "../../src/core/schedule/view.ts";
 import {
   catchUpPolicies,
   overlapPolicies,
   scheduleDefaults,
-} from "../../src/core/schedule/schedule.ts";
-import { stepSchedule } from "../../src/core/schedule/step.ts";
-import { timingOf } from "../../src/core/schedule/ticks.ts";
-import { toDefinitionView } from "../../src/core/schedule/view.ts";
+} from "../../src/core/spec/schedule-definition.ts";
 
 const settings = {
   numRuns: Number(process.env["BLANKET_RUNS"] ?? 300),

@@ -1,9 +1,9 @@
 import { isTooOld } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
-import { permitRule } from "../../src/core/pool/membership.ts";
 import { isShortened } from "../../src/core/record/chain.ts";
 import type { TaskRecord } from "../../src/core/record/record.ts";
 import { isAlwaysRun } from "../../src/core/schedule/always.ts";
+import { permitRule } from "../../src/core/task/permit-rule.ts";
 import { createCrontabDriver } from "../../src/engine/drivers/crontab-driver.ts";
 import type { StoreOperation } from "../../src/ports/store.ts";
 import { createChance, type Chance } from "../support/chance.ts";

@@ -1,5 +1,5 @@
 import { loginOf } from "../../src/core/rights/rights.ts";
-import { scheduleDefaults } from "../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../src/core/spec/schedule-definition.ts";
 import {
   submittedFilePath,
   submittedIncludesDirectory,

@@ -1,4 +1,7 @@
-import { scheduleDefaults, type ScheduleDefinition } from "../../src/core/schedule/schedule.ts";
+import {
+  scheduleDefaults,
+  type ScheduleDefinition,
+} from "../../src/core/spec/schedule-definition.ts";
 import { startGroupCluster } from "./group-cluster.ts";
 import type { VirtualMember } from "./virtual-cluster.ts";
 

@@ -1,5 +1,5 @@
-import { scheduleDefaults } from "../../src/core/schedule/schedule.ts";
 import { defaultEvents } from "../../src/core/spec/notify-rule.ts";
+import { scheduleDefaults } from "../../src/core/spec/schedule-definition.ts";
 import { environmentOf } from "../sim/host/program.ts";
 import { startVirtualCluster } from "./virtual-cluster.ts";
 

@@ -1,5 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
-import { type Needs, needsGpus, needsOf } from "../../../src/core/placement/eligible.ts";
+import { needsGpus } from "../../../src/core/placement/eligible.ts";
 import { compareShares } from "../../../src/core/placement/fair-share.ts";
 import { type Arrival, withArrivals } from "../../../src/core/placement/host.ts";
 import { type Plan, planPlacements } from "../../../src/core/placement/plan.ts";
@@ -9,6 +9,7 @@ import {
   type ReadyQueues,
   scanDepthMax,
 } from "../../../src/core/placement/ready-queue.ts";
+import { type Needs, needsOf } from "../../../src/core/spec/needs.ts";
 import { type Chance, createChance } from "../../../test/support/chance.ts";
 import type { Figure, Row } from "../figure.ts";
 import { median } from "../statistics.ts";

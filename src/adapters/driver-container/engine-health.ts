@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 
-import { backoffMs } from "../../core/task/retry.ts";
+import { backoffMs } from "../../core/backoff.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type Host, type Runtime, variablesOf } from "./runtime.ts";
 

@@ -1,4 +1,4 @@
-import { backoffMs } from "../../core/task/retry.ts";
+import { backoffMs } from "../../core/backoff.ts";
 
 const redialMs = { first: 1_000, max: 15_000 };
 /** Where many are missing, one of them is dialled in this time on average. */

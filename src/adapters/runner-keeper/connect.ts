@@ -1,6 +1,6 @@
 import type { KeeperHello } from "../../contract/keeper/protocol.ts";
+import { backoffMs } from "../../core/backoff.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import { version } from "../../core/version.ts";
 import { handleMessage } from "./handle-message.ts";
 import type { HeldRun } from "./held-runs.ts";

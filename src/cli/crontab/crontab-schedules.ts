@@ -3,9 +3,9 @@ import type { NewSchedule, ScheduleTask } from "../../client/schedules.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { jobEnvironment } from "../../core/schedule/cron-wrapper.ts";
 import { originLabel, parseHours, sourceLabel } from "../../core/schedule/imported.ts";
-import { atBoot } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { defaultEvents } from "../../core/spec/notify-rule.ts";
+import { atBoot } from "../../core/spec/schedule-definition.ts";
 
 export interface ImportOptions {
   readonly isDryRun?: boolean;

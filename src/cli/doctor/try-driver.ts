@@ -3,9 +3,9 @@
 import type { Client } from "../../client/client.ts";
 import { until } from "../../client/retry.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { causeOf } from "../../core/causes.ts";
 import { isBatchDriver } from "../../core/driver/choice.ts";
 import type { Finding } from "../../core/health/finding.ts";
+import { causeOf } from "../../core/task/cause-of.ts";
 import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";

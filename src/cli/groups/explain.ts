@@ -1,10 +1,10 @@
 import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import type { DependencyView } from "../../core/group/view.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import type { StepCondition } from "../../core/spec/dependency.ts";
 import { stepNamesOf, writtenGates, writtenNeeds } from "../../core/task-type/type-view.ts";
+import type { DependencyView } from "../../core/task/group-view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";

@@ -2,10 +2,10 @@ import { hash } from "node:crypto";
 
 import type { NewTask } from "../../client/submit.ts";
 import type { CallerView } from "../../core/access/caller.ts";
-import type { Hook } from "../../core/hook/hook.ts";
 import { limits } from "../../core/limits.ts";
 import { inputRulesOf, isPassed } from "../../core/rights/restriction.ts";
 import type { RestFieldName } from "../../core/spec/user-fields.ts";
+import type { Hook } from "../../core/task-type/hook-table.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import {
   type Call,

@@ -1,4 +1,4 @@
-import { causeOf } from "../../core/causes.ts";
+import { causeOf } from "../../core/task/cause-of.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { backslashHint, missingFilesHint, unsentFileHint } from "./missing-files.ts";
 import { ownProgramHint } from "./own-program.ts";

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
-import type { NotificationView } from "../../core/notify/view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { NotifyView } from "../../core/spec/notify-rule.ts";
+import type { NotificationView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 
 /** Such as "ops on failure, overdue (1h)". */

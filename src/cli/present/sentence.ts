@@ -1,8 +1,8 @@
-import { causeOf } from "../../core/causes.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { withoutCounts } from "../../core/group/counts.ts";
 import { describeStatus } from "../../core/group/status.ts";
-import type { GroupView } from "../../core/group/view.ts";
+import { causeOf } from "../../core/task/cause-of.ts";
+import type { GroupView } from "../../core/task/group-view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";

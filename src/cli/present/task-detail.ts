@@ -1,5 +1,5 @@
-import { causeOf } from "../../core/causes.ts";
-import type { GroupCounts } from "../../core/group/view.ts";
+import { causeOf } from "../../core/task/cause-of.ts";
+import type { GroupCounts } from "../../core/task/group-view.ts";
 import { statedReason, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";

@@ -1,6 +1,6 @@
-import { causeOf } from "../../core/causes.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { sleepsAdvice } from "../../core/register/no-quorum.ts";
+import { causeOf } from "../../core/task/cause-of.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";

@@ -1,8 +1,8 @@
 // The subcommands that do one thing to each of several schedules.
 
 import type { Client } from "../../client/client.ts";
-import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
+import { isAlways } from "../../core/spec/schedule-definition.ts";
 import { isFinal } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
 import { skippedPrivateText } from "../../present/owners.ts";

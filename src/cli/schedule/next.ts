@@ -4,7 +4,7 @@ import { timetable } from "../../calendar/calendar.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { midnightUtc, splitTime } from "../../core/parse-time.ts";
-import { hasTicks } from "../../core/schedule/schedule.ts";
+import { hasTicks } from "../../core/spec/schedule-definition.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { jsonFlag, type FlagTable } from "../flags/flag-table.ts";

@@ -2,7 +2,7 @@ import type { NewSchedule } from "../../client/schedules.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { choiceMark } from "../../core/schedule/kept-runs.ts";
-import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
+import { catchUpPolicies, overlapPolicies } from "../../core/spec/schedule-definition.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { invalidFlag, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
 import { readDurationFlag, readTimeFlag } from "../flags/read-time.ts";

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
 import { shownLabels } from "../../core/schedule/imported.ts";
-import { isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../../core/schedule/view.ts";
+import { isAlways } from "../../core/spec/schedule-definition.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { byText, privateText } from "../../present/owners.ts";

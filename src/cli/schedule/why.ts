@@ -1,6 +1,6 @@
 import { restoredReason } from "../../core/backup/backup.ts";
-import { atBoot, isAlways } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
+import { atBoot, isAlways } from "../../core/spec/schedule-definition.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
 import { counted } from "../../present/count.ts";
 import { adviceFor } from "../../present/schedule.ts";

@@ -4,9 +4,9 @@ import { stringify } from "smol-toml";
 
 import { formatDuration, parseDuration } from "../../core/duration.ts";
 import { shownLabels } from "../../core/schedule/imported.ts";
-import { scheduleDefaults } from "../../core/schedule/schedule.ts";
 import type { DefinitionView, TemplateView } from "../../core/schedule/view.ts";
 import type { NotifyView } from "../../core/spec/notify-rule.ts";
+import { scheduleDefaults } from "../../core/spec/schedule-definition.ts";
 
 export type Table = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,7 @@
 import Type, { type Static } from "typebox";
 
 import type { NamedValues } from "../../core/named/values.ts";
-import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
+import { catchUpPolicies, overlapPolicies } from "../../core/spec/schedule-definition.ts";
 import type { NamedHeader } from "../../core/spec/spec.ts";
 import { listOf } from "../schema/list-of.ts";
 import type { Agrees } from "../schema/type-equality.ts";

@@ -16,16 +16,16 @@ import {
   toEditableTask,
 } from "../../core/schedule/cron-wrapper.ts";
 import { choiceMark } from "../../core/schedule/kept-runs.ts";
+import type { PreviewRequest, UpcomingRequest } from "../../core/schedule/upcoming.ts";
+import type { DefinitionView } from "../../core/schedule/view.ts";
+import type { FileAuthor } from "../../core/spec/file-reference.ts";
 import {
   hasTicks,
   isAlways,
   type ScheduleDefinition,
   scheduleDefaults,
   type TaskTemplate,
-} from "../../core/schedule/schedule.ts";
-import type { PreviewRequest, UpcomingRequest } from "../../core/schedule/upcoming.ts";
-import type { DefinitionView } from "../../core/schedule/view.ts";
-import type { FileAuthor } from "../../core/spec/file-reference.ts";
+} from "../../core/spec/schedule-definition.ts";
 import type { Submission } from "../../core/spec/submission.ts";
 import type { previewSchedule, upcomingTicks } from "../routes/schedules/calendar.ts";
 import { type BackfillBody } from "../routes/schedules/schedules.ts";

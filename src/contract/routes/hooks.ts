@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
-import { outcomes, schemes } from "../../core/hook/hook.ts";
+import { outcomes } from "../../core/hook/hook.ts";
+import { schemes } from "../../core/task-type/hook-table.ts";
 import type { Route } from "../rest/route.ts";
 import { plainBody } from "./shared.ts";
 

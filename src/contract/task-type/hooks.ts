@@ -1,12 +1,12 @@
 import Type, { type Static } from "typebox";
 
-import { type Hook, schemes } from "../../core/hook/hook.ts";
 import { isPointer } from "../../core/hook/payload.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { limits } from "../../core/limits.ts";
 import { secretNameFault } from "../../core/named/secret.ts";
 import { inputRulesOf, isPassed } from "../../core/rights/restriction.ts";
 import { readEnvironment } from "../../core/task-type/environment.ts";
+import { type Hook, schemes } from "../../core/task-type/hook-table.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 
 type Table = Readonly<Record<string, unknown>>;

@@ -1,16 +1,9 @@
 // Each person's tasks run as that person. @see docs/security.md#accounts
 
-import { accountsFeature } from "../features.ts";
-import { requiring, type TaskSpec } from "../spec/spec.ts";
 import type { Person } from "./owner.ts";
 
 export function personOf({ account, asTaskUser }: Person): Person {
   return account === undefined ? {} : { account, ...(asTaskUser && { asTaskUser }) };
-}
-
-export function withPerson(spec: TaskSpec, person: Person): TaskSpec {
-  if (person.account === undefined) return spec;
-  return requiring({ ...spec, ...personOf(person) }, accountsFeature);
 }
 
 /** The account that runs the task's commands. Undefined means the node's `task_user`. */

@@ -1,13 +1,13 @@
+import { backoffMs } from "../backoff.ts";
 import { formatDuration } from "../duration.ts";
 import { userTags } from "../features.ts";
 import type { TaskId } from "../ids.ts";
-import { describeTimeout, usableMs } from "../membership/temporary.ts";
 import type { GpuOptions } from "../resources/gpu-options.ts";
 import { countThatFit } from "../resources/room.ts";
 import { isGangMember } from "../spec/kinds.ts";
 import type { TaskSpec } from "../spec/spec.ts";
-import { backoffMs } from "../task/retry.ts";
 import type { AllocationStatus, Offer } from "./allocation.ts";
+import { describeTimeout, usableMs } from "./wall-time.ts";
 
 // Decides how many jobs an allocation should have (docs/batch-systems.md#borrowing-whole-nodes).
 

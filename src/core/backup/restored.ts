@@ -3,7 +3,6 @@
 import { cleanupRecord } from "../cleanup/cleanup-record.ts";
 import { needsCleanup } from "../cleanup/order.ts";
 import type { Hash, NodeId } from "../ids.ts";
-import { runsPoolSuffix } from "../pool/membership.ts";
 import type { Pool } from "../pool/pool.ts";
 import { withoutHoldings } from "../record/holder.ts";
 import type { TaskRecord } from "../record/record.ts";
@@ -23,6 +22,7 @@ import { pinnedNode } from "../schedule/runs.ts";
 import type { Schedule } from "../schedule/schedule.ts";
 import { specHash, type TaskSpec } from "../spec/spec.ts";
 import { givenUp } from "../task/lost-owner.ts";
+import { runsPoolSuffix } from "../task/permit-rule.ts";
 import type { TaskEntry } from "./backup.ts";
 
 export interface RestoreFacts {

@@ -1,11 +1,11 @@
 // How one try of a gang follows from the states of its members. @see docs/protocol.md#gangs
 
-import { outcomeCause } from "../causes.ts";
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Outcome } from "../register/value.ts";
 import type { GangTry, Placement } from "../spec/gang-try.ts";
 import type { TaskSpec } from "../spec/spec.ts";
+import { outcomeCause } from "../task/cause-of.ts";
 import { ownerAwayMs } from "../task/lost-owner.ts";
 import { commandAfter } from "../task/retry.ts";
 import type { Standing } from "./lineup.ts";

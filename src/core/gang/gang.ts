@@ -17,10 +17,6 @@ export function asGang(spec: TaskSpec, size: number): TaskSpec {
   return withRequirements({ ...spec, array }, [...(spec.requires ?? []), "groups", "gangs"]);
 }
 
-export function isGang({ array }: TaskSpec): boolean {
-  return array?.isGang === true;
-}
-
 /** The gang's current try, unless it has been cancelled, has failed or belongs to an old round. */
 export function liveTry({ spec, value }: Decided): GangTry | undefined {
   const { progress, cancelledIn } = spec;
@@ -47,11 +43,4 @@ export function neverStarts(decided: Decided, member: TaskId, attempt: number): 
   const gang = decided.spec.progress?.gang;
   if (gang?.go?.[gang.members.indexOf(member)]?.attempt === attempt) return false;
   return verdictAtBarrier(liveTry(decided), member, attempt) === "release";
-}
-
-/** A group no longer expires once it has started. A gang starts with its first "go". */
-export function canExpire({ spec, value }: Decided): boolean {
-  if (spec.progress === undefined) return true;
-  const { gang } = spec.progress;
-  return value.n === 0 && gang?.failures === 0 && gang.go === undefined;
 }

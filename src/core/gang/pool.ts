@@ -1,8 +1,8 @@
 import { BlanketError } from "../errors.ts";
 import type { Pool } from "../pool/pool.ts";
+import { isGang } from "../spec/kinds.ts";
 import type { PoolRule } from "../spec/pool-rule.ts";
 import type { TaskSpec } from "../spec/spec.ts";
-import { isGang } from "./gang.ts";
 
 type FindPool = (name: string) => Pool | undefined;
 

@@ -1,6 +1,5 @@
 // How a group's progress follows from the ends of its members. @see docs/protocol.md#groups
 
-import type { Decided } from "../record/record.ts";
 import { mayRunAfterFailure } from "../spec/dependency.ts";
 import { type Active, type Progress, stepCodes, type Tally } from "../spec/progress.ts";
 import type { StateOf } from "./member-state.ts";
@@ -12,11 +11,6 @@ const { pending, running, succeeded, failed, excused, cancelled, stranded, unnee
 export function initialProgress(plan: Plan, round: number, now: number): Progress {
   const steps = pending.repeat(plan.length);
   return { round, startedAt: now, launchedAt: 0, steps, tallies: {}, sources: [], active: [] };
-}
-
-/** False for a group that has not started, or that was retried and has not started again. */
-export function hasBegun({ spec, value }: Pick<Decided, "spec" | "value">): boolean {
-  return spec.progress?.round === value.n;
 }
 
 /**

@@ -4,11 +4,11 @@ import type { Outcome } from "../register/value.ts";
 import { countCodes, decodeCodes, failureCodes, itemCodes } from "../spec/pack.ts";
 import { type Progress, stepCodes } from "../spec/progress.ts";
 import type { TaskSpec } from "../spec/spec.ts";
+import type { GroupCounts, GroupView } from "../task/group-view.ts";
 import { countEnds, isBad, isUnfinished } from "./advance.ts";
 import { describeAnswer } from "./approval.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan } from "./plan.ts";
-import type { GroupCounts, GroupView } from "./view.ts";
 
 const none = { succeeded: 0, failed: 0, cancelled: 0, skipped: 0, running: 0, waiting: 0 };
 

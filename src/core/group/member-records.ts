@@ -8,6 +8,7 @@ import { firstRecord, type TaskRecord } from "../record/record.ts";
 import { withRightsOf } from "../rights/rights.ts";
 import { nodeTag, scheduleVariables } from "../schedule/runs.ts";
 import type { FileReference } from "../spec/file-reference.ts";
+import { isGroupFile, isPlanFile, isRunFile } from "../spec/group-files.ts";
 import { mayHaveUses } from "../spec/kinds.ts";
 import type { Launch, Membership } from "../spec/progress.ts";
 import {
@@ -21,7 +22,7 @@ import { isSubmittedType, isFilePart, submittedFilePath } from "../spec/submitte
 import type { Environment } from "../task-type/environment.ts";
 import { filled } from "../task-type/step-controls.ts";
 import type { Item, Items } from "./items.ts";
-import { isGroupFile, isPlanFile, isRunFile, type Plan, type PlanStep } from "./plan.ts";
+import type { Plan, PlanStep } from "./plan.ts";
 
 /**
  * The first records of the members in a group's outbox. Every node computes the same ones, because

@@ -1,9 +1,7 @@
-import { BlanketError } from "../errors.ts";
 import type { ArrayLimits, ArraySpec, StepItems } from "../spec/array.ts";
 import type { StepCondition } from "../spec/dependency.ts";
-import { type FileReference, type ListedUpload, listedUploads } from "../spec/file-reference.ts";
+import type { FileReference } from "../spec/file-reference.ts";
 import { noRetry, type TaskSpec } from "../spec/spec.ts";
-import { isSubmittedType, isFilePart } from "../spec/submitted-file.ts";
 import { memberFields, pickUserFields } from "../spec/user-fields.ts";
 import type { Environment } from "../task-type/environment.ts";
 import type { StepControls } from "../task-type/step-controls.ts";
@@ -49,65 +47,6 @@ export interface PlanStep extends ArrayLimits, StepControls {
  * and stored as a blob, so a run does not depend on the node that accepted it.
  */
 export type Plan = readonly PlanStep[];
-
-const ownDirectory = ".blanket/";
-const planDirectory = `${ownDirectory}plans/`;
-
-/** Where a group keeps its items among its files. */
-export const itemsPath = `${ownDirectory}items`;
-
-export function planPath(sha256: string): string {
-  return planDirectory + sha256;
-}
-
-export function isPlanFile({ path }: Pick<FileReference, "path">): boolean {
-  return path.startsWith(planDirectory);
-}
-
-/** Whether the file is one that a group keeps for itself, and not an upload for its members. */
-export function isGroupFile(file: Pick<FileReference, "path">): boolean {
-  return file.path === itemsPath || isPlanFile(file);
-}
-
-/**
- * Nodes trust these files: a plan says as whom a step runs, and items name stored content.
- * @throws FIELD_INVALID
- */
-export function assertNoGroupFile(paths: readonly string[]): void {
-  const reserved = paths.find((path) => isGroupFile({ path }));
-  if (reserved === undefined) return;
-  const message = `a group uses the path ${reserved} itself; upload the file under another name.`;
-  throw new BlanketError("FIELD_INVALID", message, { field: "array" });
-}
-
-/** The directory with the files of dependencies, and the one with the tables of their members. */
-export const inputsDirectory = "inputs";
-export const tablesDirectory = "blanket.inputs";
-
-export function isInputFile({ path }: FileReference): boolean {
-  return [inputsDirectory, tablesDirectory].includes(path.split("/", 1)[0] ?? "");
-}
-
-/** An upload of a run, as opposed to its own files and the outputs of what it waited for. */
-export function isRunFile({ type, after, member }: TaskSpec, file: FileReference): boolean {
-  if (file.isEnvironment || (isSubmittedType(type) && isFilePart(file))) return false;
-  return !isGroupFile(file) && !((after ?? member) !== undefined && isInputFile(file));
-}
-
-export function isGroup({ array, workflow }: TaskSpec): boolean {
-  return array !== undefined || workflow !== undefined;
-}
-
-export function isPack({ member }: TaskSpec): boolean {
-  return member?.pack !== undefined;
-}
-
-/** A task's files, without its sealed environment and those that a group keeps for itself. */
-export function uploadsOf(spec: TaskSpec): readonly ListedUpload[] {
-  return listedUploads(
-    spec.files.filter((file) => !file.isEnvironment && !(isGroup(spec) && isGroupFile(file))),
-  );
-}
 
 /** An array is a plan of one step, whose members are copies of the group. */
 export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: ArraySpec): Plan {

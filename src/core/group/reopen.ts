@@ -3,7 +3,7 @@ import { epochOf } from "../record/chain.ts";
 import { type TaskRecord, votersOf } from "../record/record.ts";
 import type { OpenValue } from "../register/value.ts";
 import type { Dependency } from "../spec/dependency.ts";
-import { isGroup } from "./plan.ts";
+import { isGroup } from "../spec/kinds.ts";
 
 /**
  * Opens an ended group again, for a retry. CLOSED is final, so the group continues in a new epoch.

@@ -1,8 +1,8 @@
 import type { GroupStatus } from "../causes.ts";
 import type { Decided } from "../record/record.ts";
+import type { GroupCounts } from "../task/group-view.ts";
 import { describeQuestions } from "./approval.ts";
 import { describeCounts } from "./counts.ts";
-import type { GroupCounts } from "./view.ts";
 
 /** `delay` is why its members do not move, if they do not. */
 export function groupStatus({ spec, value }: Decided, delay: string | undefined): GroupStatus {

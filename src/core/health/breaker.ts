@@ -1,6 +1,6 @@
+import { type Backoff, backoffMs } from "../backoff.ts";
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import { type Backoff, backoffMs } from "../task/retry.ts";
 
 /**
  * A circuit breaker for one task type on this node. It exists only while the type is failing on

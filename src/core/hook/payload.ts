@@ -1,8 +1,9 @@
 import { decodeText } from "../decode-text.ts";
 import { BlanketError, orUndefined } from "../errors.ts";
 import type { Environment } from "../task-type/environment.ts";
+import type { Hook } from "../task-type/hook-table.ts";
 import { maskValue } from "../task-type/mask.ts";
-import type { Hook, HookRequest } from "./hook.ts";
+import type { HookRequest } from "./hook.ts";
 
 export type PayloadReading =
   | { readonly kind: "ignored"; readonly reason: string }

@@ -2,7 +2,8 @@ import { joined } from "../bytes.ts";
 import { orUndefined } from "../errors.ts";
 import { hexOf } from "../ids.ts";
 import { limits } from "../limits.ts";
-import type { HookRequest, Scheme } from "./hook.ts";
+import type { Scheme } from "../task-type/hook-table.ts";
+import type { HookRequest } from "./hook.ts";
 import { formPayload } from "./payload.ts";
 
 /** Injected, so that core has no platform dependency. */

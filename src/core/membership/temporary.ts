@@ -1,3 +1,4 @@
+import { usableMs, describeTimeout } from "../allocation/wall-time.ts";
 import { formatDuration } from "../duration.ts";
 import type { Outcome } from "../register/value.ts";
 import type { Member, Temporary } from "./member.ts";
@@ -30,14 +31,6 @@ export function interrupted(outcome: Outcome, why: string): Outcome {
   return { ...outcome, kind: "lost", reason, cause: "node-lost" };
 }
 
-/** The end of the wall time is kept for handing over the last results. */
-const handoverMsMax = 60_000;
-
-/** The part of a wall time in which tasks can run. */
-export function usableMs(wallTimeMs: number): number {
-  return wallTimeMs - Math.min(handoverMsMax, Math.ceil(wallTimeMs / 10));
-}
-
 export function temporaryFrom({ wallTimeMs }: TemporarySettings, startedAt: number): Temporary {
   if (wallTimeMs === undefined) return {};
   return { closesAt: startedAt + usableMs(wallTimeMs), endsAt: startedAt + wallTimeMs };
@@ -56,12 +49,6 @@ export function whyOutlasts(
   const leftMs = temporary.closesAt - now;
   if (timeoutMs > 0 && timeoutMs <= leftMs) return undefined;
   return `has ${formatDuration(leftMs)} of wall time left, and ${describeTimeout(timeoutMs)}`;
-}
-
-export function describeTimeout(timeoutMs: number): string {
-  return timeoutMs === 0
-    ? "the task has no timeout"
-    : `the task's timeout is ${formatDuration(timeoutMs)}`;
 }
 
 /** Long enough for a network fault to pass, because removal loses the node's unsent results. */

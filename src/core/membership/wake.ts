@@ -1,11 +1,11 @@
 // Wake-on-LAN for machines that sleep. See docs/protocol.md#waking-a-machine.
 
+import { backoffMs } from "../backoff.ts";
 import { formatDuration } from "../duration.ts";
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { parseTime } from "../parse-time.ts";
 import { rfc3339 } from "../rfc3339.ts";
-import { backoffMs } from "../task/retry.ts";
 import type { Wake, WiredInterface } from "./member.ts";
 import { isAlive } from "./precedence.ts";
 import type { SeenMember } from "./view.ts";

@@ -5,9 +5,9 @@ import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
 import type { Revisions } from "../register/revision.ts";
 import { shownLabels } from "../schedule/imported.ts";
-import type { ScheduleDefinition } from "../schedule/schedule.ts";
 import type { DefinitionView } from "../schedule/view.ts";
 import type { FileAuthor, FileReference } from "../spec/file-reference.ts";
+import type { ScheduleDefinition } from "../spec/schedule-definition.ts";
 import type { TaskType } from "../task-type/task-type.ts";
 
 export type ApplyResult = "created" | "changed" | "unchanged";

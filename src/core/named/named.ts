@@ -7,8 +7,8 @@ import {
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
 import { noType } from "../record/kind.ts";
 import type { TaskRecord } from "../record/record.ts";
-import { isAlways } from "../schedule/schedule.ts";
 import { type FileReference, sealedEnvironmentOf } from "../spec/file-reference.ts";
+import { isAlways } from "../spec/schedule-definition.ts";
 import { type NamedHeader, noRetry, type TaskSpec, withRequirements } from "../spec/spec.ts";
 import { isSubmittedType } from "../spec/submitted-file.ts";
 import type { NamedKind, NamedValues } from "./values.ts";

@@ -3,7 +3,6 @@
 
 import { canonicalText } from "../canonical.ts";
 import { openQuestions } from "../group/approval.ts";
-import { isGroup } from "../group/plan.ts";
 import type { Hash, NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { valueIn } from "../named/named.ts";
@@ -13,6 +12,7 @@ import type { TaskRecord } from "../record/record.ts";
 import { carried, awaitsResume, type Value } from "../register/value.ts";
 import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";
 import type { Watch } from "../schedule/trouble.ts";
+import { isGroup } from "../spec/kinds.ts";
 import {
   type NotifyEvent,
   notifyEvents,

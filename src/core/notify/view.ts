@@ -1,25 +1,10 @@
 import type { Hash } from "../ids.ts";
-import { type DeliveryState, deliveryState } from "../record/receipt.ts";
+import { deliveryState } from "../record/receipt.ts";
 import type { TaskRecord } from "../record/record.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import type { NotificationView } from "../task/task-view.ts";
 import { isOwed, type Notice, noticeId } from "./notices.ts";
 import { addressee, channelOf, isOwnerRecipient } from "./recipients.ts";
-
-/** A message and its delivery, as the REST API returns them. */
-export interface NotificationView {
-  readonly id: string;
-  readonly event: string;
-  readonly channel: string;
-  /** Set if it goes to this person, and not to the channel's fixed addresses. */
-  readonly account?: string;
-  readonly state: DeliveryState | "withheld";
-  /** When and on which node it reached that state; null before the first try. */
-  readonly at: string | null;
-  readonly node: string | null;
-  readonly error: string | null;
-  /** The id of the summary that was sent in its place. */
-  readonly summary: string | null;
-}
 
 /** A channel of the cluster. It has no address, because that can be a secret. */
 export interface ChannelView {

@@ -1,12 +1,12 @@
 // What becomes of a task's `checkpointPaths` when an attempt ends.
 // @see docs/protocol.md#checkpoint-paths
 
-import { outcomeCause } from "../causes.ts";
 import { limits } from "../limits.ts";
 import type { TaskRecord } from "../record/record.ts";
 import type { Outcome } from "../register/value.ts";
 import { killedExitCode } from "../resources/breach.ts";
 import type { Checkpoint, SavedFiles, SavedTree } from "../spec/checkpoint.ts";
+import { outcomeCause } from "../task/cause-of.ts";
 import { impliedReason, outcomeState } from "../task/state.ts";
 import type { SelectedEntry } from "./select.ts";
 

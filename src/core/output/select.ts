@@ -1,8 +1,8 @@
 import { BlanketError } from "../errors.ts";
-import { inputsDirectory, tablesDirectory } from "../group/plan.ts";
 import { expandBraces, nameMatcher } from "../input/glob.ts";
 import { limits } from "../limits.ts";
 import { logOrderName } from "../log/order.ts";
+import { inputsDirectory, tablesDirectory } from "../spec/group-files.ts";
 import { resultFileName } from "./result.ts";
 
 /** A task's directory. Paths are relative, and the root is the empty string. */

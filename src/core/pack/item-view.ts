@@ -1,7 +1,7 @@
-import { causeOf } from "../causes.ts";
 import { parseTime } from "../parse-time.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import type { Environment } from "../task-type/environment.ts";
+import { causeOf } from "../task/cause-of.ts";
 import { stateOfCode } from "../task/item-states.ts";
 import type { LogStream } from "../task/results.ts";
 import { impliedReason, isFinal, type TaskState } from "../task/state.ts";

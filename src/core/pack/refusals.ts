@@ -1,7 +1,8 @@
 import { keeperDriverName } from "../driver/names.ts";
 import { BlanketError } from "../errors.ts";
-import { type Plan, type PlanStep, isPack } from "../group/plan.ts";
+import type { Plan, PlanStep } from "../group/plan.ts";
 import type { TaskRecord } from "../record/record.ts";
+import { isPack } from "../spec/kinds.ts";
 import { isSensor, type TaskSpec } from "../spec/spec.ts";
 
 /** @throws FIELD_INVALID if a packed array of the plan uses something that works only by task */

@@ -1,11 +1,11 @@
 // The two files through which a node talks to the runner of a pack. @see docs/protocol.md#packs
 
-import { outcomeCause } from "../causes.ts";
 import { isTable } from "../input/is-table.ts";
 import type { Outcome } from "../register/value.ts";
 import { countCodes, decodeCodes, encodeCodes, failureCodes, itemCodes } from "../spec/pack.ts";
 import type { RetryPolicy } from "../spec/spec.ts";
 import type { Environment } from "../task-type/environment.ts";
+import { outcomeCause } from "../task/cause-of.ts";
 import type { ByteRange, LogStream } from "../task/results.ts";
 
 export const reportName = "blanket.pack";

@@ -1,12 +1,12 @@
 // @see docs/protocol.md#fair-share
 
-import { permitRule } from "../pool/membership.ts";
 import { isPortResource } from "../resources/ports.ts";
 import { amountOf, builtInResources } from "../resources/resources.ts";
 import { firstPassing } from "../sorted-list.ts";
 import { isGangMember } from "../spec/kinds.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import { addCount } from "../stats/histogram.ts";
+import { permitRule } from "../task/permit-rule.ts";
 import { needsGpus } from "./eligible.ts";
 import { comparePick, type WaitingTask } from "./ready-queue.ts";
 

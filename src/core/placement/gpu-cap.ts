@@ -1,6 +1,7 @@
 // @see docs/protocol.md#the-gpu-cap
+
 import { gpuThousandthsOf } from "../resources/resources.ts";
-import { needsKey } from "./eligible.ts";
+import { needsKey } from "../spec/needs.ts";
 import { goesByAge } from "./fair-share.ts";
 import { comparePick, type WaitingTask } from "./ready-queue.ts";
 

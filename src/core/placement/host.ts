@@ -1,8 +1,10 @@
 // The planner's model of a node: its slots, its resources and the attempts that use them.
+
 import type { NodeId, TaskId } from "../ids.ts";
 import { planReservation, type Reservation, roomWith } from "../resources/ledger.ts";
 import { fitOf, type Room } from "../resources/room.ts";
-import { type Needs, type SlotKind, suits } from "./eligible.ts";
+import type { Needs } from "../spec/needs.ts";
+import { type SlotKind, suits } from "./eligible.ts";
 
 /** The slots of a node that take the same tasks. */
 export interface Slots extends SlotKind {

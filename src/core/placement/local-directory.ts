@@ -2,16 +2,17 @@
 // @see docs/protocol.md#local-directories
 
 import { runsAs } from "../access/person.ts";
-import { isGang } from "../gang/gang.ts";
 import type { Hash, NodeId } from "../ids.ts";
 import { type Member, roomOfMember } from "../membership/member.ts";
 import type { SeenMember } from "../membership/view.ts";
 import { fitOf, mayFitOnCards } from "../resources/room.ts";
 import { type LocalDirectory, sealedEnvironmentOf } from "../spec/file-reference.ts";
+import { isGang } from "../spec/kinds.ts";
+import { type Needs, needsOf } from "../spec/needs.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import { offersType } from "../spec/submitted-file.ts";
 import { requiredDirectory } from "../task/sealed-environment.ts";
-import { hasTags, type Needs, needsGpus, needsOf } from "./eligible.ts";
+import { hasTags, needsGpus } from "./eligible.ts";
 import { configuredDriver } from "./why-no-driver.ts";
 
 /** The id of the caller's directory. It travels as a sealed variable. */

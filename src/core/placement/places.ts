@@ -1,8 +1,10 @@
 // Finds and compares the places where a task could start. @see docs/protocol.md#placement
+
 import { compareData } from "../compare.ts";
 import { isAvailable } from "../resources/gpus.ts";
 import { costOfGpus, gpusFreeIn, placeOnGpus } from "../resources/room.ts";
-import { type Needs, needsGpus } from "./eligible.ts";
+import type { Needs } from "../spec/needs.ts";
+import { needsGpus } from "./eligible.ts";
 import { beforeStops, fits, type Host, type Occupant, without } from "./host.ts";
 import { type Claimant, victimChoices } from "./preemption.ts";
 

@@ -1,11 +1,13 @@
 // Decides where and when waiting tasks start. Nodes with the same view get the same plan, and each
 // carries out its own part. @see docs/protocol.md#placement
+
 import { compareData } from "../compare.ts";
 import type { NodeId, TaskId } from "../ids.ts";
 import type { Keeping } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
+import { needsKey } from "../spec/needs.ts";
 import { addCount } from "../stats/histogram.ts";
-import { needsGpus, needsKey } from "./eligible.ts";
+import { needsGpus } from "./eligible.ts";
 import { comparePreemptible } from "./fair-share.ts";
 import {
   fits,

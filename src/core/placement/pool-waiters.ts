@@ -3,7 +3,7 @@ import { limits } from "../limits.ts";
 import { type Pool, shortageOf, useOf } from "../pool/pool.ts";
 import type { Applicant } from "../pool/step.ts";
 import { createSortedList, type SortedList } from "../sorted-list.ts";
-import { type Needs, needsKey } from "./eligible.ts";
+import { type Needs, needsKey } from "../spec/needs.ts";
 import { comparePick, type WaitingTask, compareFairly, type CompareShares } from "./ready-queue.ts";
 
 export type Waiter = Applicant & WaitingTask;

@@ -1,5 +1,5 @@
 import type { NodeId, TaskId } from "../ids.ts";
-import { needsKey, type Needs } from "./eligible.ts";
+import { needsKey, type Needs } from "../spec/needs.ts";
 import { createSplitList, type SplitList } from "./split-list.ts";
 
 /** The fields of a claimable task that the ready queues use. */

@@ -1,5 +1,5 @@
 import { keeperDriverName } from "../driver/names.ts";
-import type { Needs } from "./eligible.ts";
+import type { Needs } from "../spec/needs.ts";
 
 // Phrases for `why` about a task's driver.
 

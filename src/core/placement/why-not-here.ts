@@ -1,7 +1,8 @@
 import { fitOf } from "../resources/room.ts";
 import { whyTooLargeHere } from "../resources/why-no-room.ts";
+import type { Needs } from "../spec/needs.ts";
 import { isSubmittedType, fileRequirements } from "../spec/submitted-file.ts";
-import { isOpenTo, missingTags, type Needs } from "./eligible.ts";
+import { isOpenTo, missingTags } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem } from "./why-no-driver.ts";
 import {
   describeBusy,

@@ -7,8 +7,9 @@ import { amountOf, gpuCountOf } from "../resources/resources.ts";
 import { fitOf, holdFor, namesWith, type Room, totalOf } from "../resources/room.ts";
 import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
+import type { Needs } from "../spec/needs.ts";
 import { isSubmittedType, fileRequirements } from "../spec/submitted-file.ts";
-import { isOpenTo, missingTags, needsGpus, type Needs, type SlotKind, suits } from "./eligible.ts";
+import { isOpenTo, missingTags, needsGpus, type SlotKind, suits } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem, describeJobsInUse } from "./why-no-driver.ts";
 
 /** The workers of one node that have the same tags. */

@@ -2,15 +2,15 @@
 
 import { canonicalText } from "../canonical.ts";
 import { BlanketError } from "../errors.ts";
-import { isGroup } from "../group/plan.ts";
 import type { Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
+import { isGroup } from "../spec/kinds.ts";
 import type { PoolRule } from "../spec/pool-rule.ts";
 import { type TaskSpec, withRequirements } from "../spec/spec.ts";
-import { typeKeyOf } from "../spec/submitted-file.ts";
 import { runVariables } from "../task-type/run-variables.ts";
 import type { TaskType } from "../task-type/task-type.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
+import { runsRule } from "../task/permit-rule.ts";
 import type { Pool } from "./pool.ts";
 
 export function validTypes(entries: readonly TypeEntry[]): readonly TaskType[] {
@@ -25,19 +25,6 @@ export function rulesOf(type: TaskType): readonly PoolRule[] {
   return [ruleOf(type), runsRule(type.name, type.maxRuns), ...ofSteps].filter(
     (rule) => rule !== undefined,
   );
-}
-
-/** Follows a workflow's name in that of the pool that limits its runs. */
-export const runsPoolSuffix = ".max_runs";
-
-function runsRule(workflow: string, limit: number | undefined): PoolRule | undefined {
-  return limit === undefined ? undefined : { pool: workflow + runsPoolSuffix, limit };
-}
-
-/** The pool from which the task itself needs a permit. A group's own table is for its members. */
-export function permitRule(spec: TaskSpec): PoolRule | undefined {
-  if (!isGroup(spec)) return spec.concurrency;
-  return spec.array === undefined ? runsRule(typeKeyOf(spec), spec.workflow?.maxRuns) : undefined;
 }
 
 /** The type's table, with the default that counts for a task that leaves `per` unset. */

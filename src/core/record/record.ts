@@ -89,6 +89,11 @@ export function votersOf({ chain }: TaskRecord): readonly NodeId[] {
   return chain.at(-1)?.voters ?? [];
 }
 
+/** False for a group that has not started, or that was retried and has not started again. */
+export function hasBegun({ spec, value }: Pick<Decided, "spec" | "value">): boolean {
+  return spec.progress?.round === value.n;
+}
+
 interface NewTask extends Pick<TaskRecord, "id" | "origin" | "boot" | "seq" | "createdAt"> {
   readonly spec: TaskSpec;
   readonly voters: readonly NodeId[];

@@ -4,7 +4,6 @@ import type { Actor, Changer, Person } from "../access/owner.ts";
 import type { TaskCause } from "../causes.ts";
 import { BlanketError } from "../errors.ts";
 import type { EventView } from "../events/event.ts";
-import type { ScheduleView } from "../schedule/view.ts";
 import type { AttemptView, TaskView } from "../task/task-view.ts";
 
 /** A caller without a token has no scope, and is admitted only if they may do everything. */
@@ -162,20 +161,6 @@ function privateAttempt(view: AttemptView): AttemptView {
     exitCode: null,
     signal: null,
     reason: null,
-  };
-}
-
-export function privateSchedule({ title: _title, ...schedule }: ScheduleView): ScheduleView {
-  const { type, tags, resources } = schedule.task;
-  return {
-    ...schedule,
-    private: true,
-    task: { type, tags, environment: {}, ...(resources && { resources }) },
-    source: null,
-    reason: null,
-    alerts: null,
-    skipped: [],
-    notifications: [],
   };
 }
 

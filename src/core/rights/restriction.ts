@@ -4,11 +4,11 @@
 import { declaredDriver } from "../driver/choice.ts";
 import { parseDuration } from "../duration.ts";
 import { BlanketError } from "../errors.ts";
-import { isGroupFile } from "../group/plan.ts";
 import { resultFileName } from "../output/result.ts";
 import { type GpuOptions, readGpuKeys, withImpliedGpu } from "../resources/gpu-options.ts";
 import { readResources } from "../resources/parse-resources.ts";
 import { amountOf, gpuShareKey, type Resources } from "../resources/resources.ts";
+import { isGroupFile } from "../spec/group-files.ts";
 import { defaultEvents, type NotifyRule } from "../spec/notify-rule.ts";
 import { pathBelow } from "../spec/spec.ts";
 import type { UserFieldChanges, UserFieldName, UserFields } from "../spec/user-fields.ts";

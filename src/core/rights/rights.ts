@@ -2,11 +2,17 @@
 
 import type { AccessToken } from "../access/access-token.ts";
 import { reservedNames, type Bearer } from "../access/caller.ts";
-import { isLimited, type OwnerLimits, ownerLimitsOf, type Rights } from "../access/owner.ts";
-import { withPerson, personLimits } from "../access/person.ts";
+import {
+  isLimited,
+  type OwnerLimits,
+  ownerLimitsOf,
+  type Rights,
+  type Person,
+} from "../access/owner.ts";
+import { personLimits, personOf } from "../access/person.ts";
 import { covers, type Scope } from "../access/scope.ts";
 import { crontabDriverName, keeperDriverName } from "../driver/names.ts";
-import { rightsFeature } from "../features.ts";
+import { rightsFeature, accountsFeature } from "../features.ts";
 import { hookSubmitter } from "../hook/hook.ts";
 import { inheritedRights } from "../older-data/uninherited-limits.ts";
 import { requiring, type TaskSpec } from "../spec/spec.ts";
@@ -70,6 +76,11 @@ export function withRights(spec: TaskSpec, rights: Rights): TaskSpec {
   const driver = driverWithin(rights, spec.driver);
   const next = { ...spec, rights, ...(driver !== undefined && { driver }) };
   return isLimited(rights) ? requiring(next, rightsFeature) : next;
+}
+
+export function withPerson(spec: TaskSpec, person: Person): TaskSpec {
+  if (person.account === undefined) return spec;
+  return requiring({ ...spec, ...personOf(person) }, accountsFeature);
 }
 
 /** For a member or a cleanup. */

@@ -1,8 +1,8 @@
 // When an `@always` schedule starts its next run. @see docs/protocol.md#always
 
+import { type Backoff, backoffMs } from "../backoff.ts";
 import { isService } from "../spec/kinds.ts";
 import type { TaskSpec } from "../spec/spec.ts";
-import { type Backoff, backoffMs } from "../task/retry.ts";
 import type { Instance, Outbox, RunNumber, Schedule } from "./schedule.ts";
 
 const restartBackoff: Backoff = { first: 1_000, max: 300_000 };

@@ -12,15 +12,10 @@ import { scheduleOwner } from "../older-data/schedule-creator.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { notTheirs } from "../rights/privacy.ts";
 import { narrowed } from "../rights/rights.ts";
+import { hasTicks, isAlways, type ScheduleDefinition } from "../spec/schedule-definition.ts";
 import type { Submission } from "../spec/submission.ts";
 import { withoutDelays } from "./always.ts";
-import {
-  hasTicks,
-  isAlways,
-  type Schedule,
-  type ScheduleDefinition,
-  type TimeRange,
-} from "./schedule.ts";
+import type { Schedule, TimeRange } from "./schedule.ts";
 import { cursorAheadMsMax, skipRange, skipTicks } from "./step.ts";
 import { firstTicks, ticksOf, timingOf } from "./ticks.ts";
 import type { Timetable, Timing } from "./timetable.ts";

@@ -1,6 +1,6 @@
 import { gpuOptionIn } from "../resources/gpu-options.ts";
+import { isAlways, type ScheduleDefinition } from "../spec/schedule-definition.ts";
 import { originLabel } from "./imported.ts";
-import { isAlways, type ScheduleDefinition } from "./schedule.ts";
 import type { DefinitionView } from "./view.ts";
 
 /** Whether it is an imported job that asks for nothing that the driver `crontab` lacks. */

@@ -1,8 +1,8 @@
 // Jobs that `schedule import` has taken from cron or anacron.
 
 import { withoutTrap } from "../older-data/trapped-command.ts";
+import type { TaskTemplate } from "../spec/schedule-definition.ts";
 import { type CronJob, unwrapJob } from "./cron-wrapper.ts";
-import type { TaskTemplate } from "./schedule.ts";
 
 /** The label that marks an imported job. Its value is the base name of the file. */
 export const originLabel = "crontab";

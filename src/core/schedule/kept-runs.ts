@@ -2,8 +2,8 @@
 
 import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
+import { type ScheduleDefinition, scheduleDefaults } from "../spec/schedule-definition.ts";
 import { comparePositions, type TaskPosition } from "../task/filter.ts";
-import { type ScheduleDefinition, scheduleDefaults } from "./schedule.ts";
 
 export type RunLimit = Pick<ScheduleDefinition, "keepRuns" | "keepRunsChosen">;
 

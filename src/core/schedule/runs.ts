@@ -4,8 +4,9 @@ import { firstRecord, type TaskRecord } from "../record/record.ts";
 import type { Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { undated } from "../spec/file-reference.ts";
+import type { TaskTemplate } from "../spec/schedule-definition.ts";
 import { noRetry, type TaskSpec, withRequirements } from "../spec/spec.ts";
-import type { Outbox, PlannedRun, TaskTemplate } from "./schedule.ts";
+import type { Outbox, PlannedRun } from "./schedule.ts";
 
 /** Every node has this tag, followed by its name. */
 const nodeTagPrefix = "node:";

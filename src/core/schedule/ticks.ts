@@ -1,5 +1,6 @@
 import { firstPassing } from "../sorted-list.ts";
-import type { Schedule, ScheduleDefinition } from "./schedule.ts";
+import type { ScheduleDefinition } from "../spec/schedule-definition.ts";
+import type { Schedule } from "./schedule.ts";
 import type { Timetable, Timing } from "./timetable.ts";
 
 /** Returns the first tick strictly after a time. */

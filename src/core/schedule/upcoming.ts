@@ -1,8 +1,9 @@
 // The ticks that lie ahead, of stored schedules and of an expression that is not stored yet.
 
 import { rfc3339 } from "../rfc3339.ts";
+import type { ScheduleDefinition } from "../spec/schedule-definition.ts";
 import { anchorOf, hasSameTiming } from "./change.ts";
-import type { Schedule, ScheduleDefinition } from "./schedule.ts";
+import type { Schedule } from "./schedule.ts";
 import { firstTicks, type NextTick, ticksOf, timingOf } from "./ticks.ts";
 import type { Timetable, Timing } from "./timetable.ts";
 

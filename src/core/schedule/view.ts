@@ -5,10 +5,11 @@ import { type ResourcesView, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { type ListedUpload, listedUploads, sealedEnvironmentOf } from "../spec/file-reference.ts";
 import { type NotifyView, toNotifyView } from "../spec/notify-rule.ts";
+import type { ScheduleDefinition, TaskTemplate } from "../spec/schedule-definition.ts";
 import { maskSecrets } from "../task-type/mask.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { CronFields } from "./cron-wrapper.ts";
-import type { Schedule, ScheduleDefinition, SkippedTicks, TaskTemplate } from "./schedule.ts";
+import type { Schedule, SkippedTicks } from "./schedule.ts";
 import type { Trouble } from "./trouble.ts";
 
 export const scheduleStates = ["ACTIVE", "PAUSED", "HELD", "FINISHED"] as const;
@@ -186,4 +187,18 @@ function typicalDuration(runs: readonly RunSummary[]): number | null {
     state === "SUCCESS" ? (duration ?? []) : [],
   );
   return durations.toSorted((a, b) => a - b)[Math.floor(durations.length / 2)] ?? null;
+}
+
+export function privateSchedule({ title: _title, ...schedule }: ScheduleView): ScheduleView {
+  const { type, tags, resources } = schedule.task;
+  return {
+    ...schedule,
+    private: true,
+    task: { type, tags, environment: {}, ...(resources && { resources }) },
+    source: null,
+    reason: null,
+    alerts: null,
+    skipped: [],
+    notifications: [],
+  };
 }

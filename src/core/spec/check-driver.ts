@@ -10,7 +10,7 @@ import {
 } from "../driver/choice.ts";
 import { crontabDriverName } from "../driver/names.ts";
 import { BlanketError } from "../errors.ts";
-import type { Needs } from "../placement/eligible.ts";
+import type { Needs } from "./needs.ts";
 
 /**
  * Refuses a choice that would drop a setting. `task.driver` is from `chooseDriver`. The driver

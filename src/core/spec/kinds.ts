@@ -1,11 +1,4 @@
-// What kind of task a spec describes. These are not version checks.
-//
-// They read `requires`, because it is the one field that says so in every form of a task: the spec,
-// the `Needs` that placement keeps of a waiting task, and the view that clients get. For some kinds
-// it is the only field that says so at all.
-//
-// A group also requires what its members require. So ask these about a task that runs a command,
-// unless the comment names a group.
+// What kind of task a spec describes.
 
 import {
   alwaysFeature,
@@ -15,6 +8,26 @@ import {
   preemptibleFeature,
   type Requirements,
 } from "../features.ts";
+import type { TaskSpec } from "./spec.ts";
+
+export function isGroup({ array, workflow }: TaskSpec): boolean {
+  return array !== undefined || workflow !== undefined;
+}
+
+export function isGang({ array }: TaskSpec): boolean {
+  return array?.isGang === true;
+}
+
+export function isPack({ member }: TaskSpec): boolean {
+  return member?.pack !== undefined;
+}
+
+// The predicates below read `requires`, but they are not version checks. It is the one field that
+// tells the kind in every form of a task: the spec, the `Needs` that placement keeps of a waiting
+// task, and the view that clients get. For some kinds, no other field tells it at all.
+//
+// A group also requires what its members require. So ask these about a task that runs a command,
+// unless the comment names a group.
 
 export function isGangMember(task: Requirements): boolean {
   return has(task, "gangs");

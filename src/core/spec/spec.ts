@@ -12,13 +12,13 @@ import {
 } from "../features.ts";
 import type { Hash, TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import type { Needs } from "../placement/eligible.ts";
 import { withImpliedGpu } from "../resources/gpu-options.ts";
 import type { ArraySpec } from "./array.ts";
 import { assertCheckpointFits } from "./checkpoint-option.ts";
 import type { CleanupRule, CleanupOf } from "./cleanup-rule.ts";
 import type { Dependency } from "./dependency.ts";
 import { type FileReference, hasTimes, undated } from "./file-reference.ts";
+import type { Needs } from "./needs.ts";
 import type { PoolRule } from "./pool-rule.ts";
 import type { Membership, Progress, WorkflowSpec } from "./progress.ts";
 import type { Retention } from "./retention.ts";

@@ -1,8 +1,8 @@
 import { isUnfinished } from "../group/advance.ts";
-import { isGroup } from "../group/plan.ts";
 import { limits } from "../limits.ts";
 import type { TaskRecord } from "../record/record.ts";
 import type { ClosedValue } from "../register/value.ts";
+import { isGroup } from "../spec/kinds.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import { hasFailed, ownState, type TaskState } from "../task/state.ts";
 import { countDuration, countEvent, countQueued, type Entry, type Timeline } from "./timeline.ts";

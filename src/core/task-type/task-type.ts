@@ -1,17 +1,17 @@
 import type { TypeDriver } from "../driver/choice.ts";
-import type { Hook } from "../hook/hook.ts";
 import type { GpuOptions } from "../resources/gpu-options.ts";
 import type { OomPolicy } from "../resources/oom-policy.ts";
 import type { Resources } from "../resources/resources.ts";
-import type { ScheduleDefinition } from "../schedule/schedule.ts";
 import type { ArrayLimits, InlineItems, StepItems } from "../spec/array.ts";
 import type { CleanupRule } from "../spec/cleanup-rule.ts";
 import type { StepCondition } from "../spec/dependency.ts";
 import type { NotifyRule } from "../spec/notify-rule.ts";
 import type { PoolRule } from "../spec/pool-rule.ts";
 import type { RetentionRule } from "../spec/retention.ts";
+import type { ScheduleDefinition } from "../spec/schedule-definition.ts";
 import type { RetryPolicy } from "../spec/spec.ts";
 import type { OnLost, UserFields } from "../spec/user-fields.ts";
+import type { Hook } from "./hook-table.ts";
 import type { StepControls } from "./step-controls.ts";
 import type { Template } from "./template.ts";
 

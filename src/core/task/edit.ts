@@ -2,10 +2,10 @@ import { featuresOfContainer } from "../driver/accounts.ts";
 import { formatDuration, parseDuration } from "../duration.ts";
 import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
-import { isGang } from "../gang/gang.ts";
 import { shortIdDigits, type TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { type FileReference, undated, sealedEnvironmentOf } from "../spec/file-reference.ts";
+import { isGang } from "../spec/kinds.ts";
 import {
   featuresOfFiles,
   pathBelow,

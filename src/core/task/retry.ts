@@ -1,4 +1,4 @@
-import { outcomeCause, type Reason, type TaskCause } from "../causes.ts";
+import type { Reason, TaskCause } from "../causes.ts";
 import { formatDuration } from "../duration.ts";
 import type { TaskRecord } from "../record/record.ts";
 import type { Command } from "../register/commands.ts";
@@ -7,19 +7,7 @@ import { rfc3339 } from "../rfc3339.ts";
 import { isSensor, type RetryPolicy } from "../spec/spec.ts";
 import type { OnLost } from "../spec/user-fields.ts";
 import type { RunEnd } from "../store/journal.ts";
-
-/** An exponential backoff. `first` and `max` are in milliseconds. */
-export interface Backoff {
-  readonly first: number;
-  readonly max: number;
-  /** The default is 2. */
-  readonly growth?: number;
-}
-
-/** The next delay, without jitter. `waits` counts the delays before it, so it starts at 0. */
-export function backoffMs({ first, max, growth = 2 }: Backoff, waits: number): number {
-  return Math.min(first * growth ** waits, max);
-}
+import { outcomeCause } from "./cause-of.ts";
 
 /** Converts the keeper's report into the outcome that the register stores. */
 export function outcomeOf(end: RunEnd): Outcome {

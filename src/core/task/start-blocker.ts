@@ -1,14 +1,13 @@
 import { supports } from "../features.ts";
-import { hasBegun } from "../group/advance.ts";
-import { isGroup } from "../group/plan.ts";
 import type { NodeId, TaskId } from "../ids.ts";
-import { permitRule } from "../pool/membership.ts";
 import { traitsOf } from "../record/kind.ts";
-import type { TaskRecord } from "../record/record.ts";
+import { type TaskRecord, hasBegun } from "../record/record.ts";
 import { unended } from "../spec/dependency.ts";
+import { isGroup } from "../spec/kinds.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import { type Clocks, claimableInMs } from "./claimable-at.ts";
 import { expiryOf } from "./expiry.ts";
+import { permitRule } from "./permit-rule.ts";
 import type { Restraint } from "./restraint.ts";
 
 /** Why this node must not claim a task now. Free workers, tags and types are checked elsewhere. */

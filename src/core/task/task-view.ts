@@ -1,12 +1,12 @@
 import type { Person } from "../access/owner.ts";
 import type { TaskCause } from "../causes.ts";
 import type { JobStatus } from "../driver/job.ts";
-import type { GroupFieldsView } from "../group/view.ts";
-import type { NotificationView } from "../notify/view.ts";
 import type { ActionView } from "../record/actions.ts";
+import type { DeliveryState } from "../record/receipt.ts";
 import type { Usage } from "../resources/usage.ts";
 import type { ListedUpload } from "../spec/file-reference.ts";
 import type { UserFieldsView } from "../spec/user-fields.ts";
+import type { GroupFieldsView } from "./group-view.ts";
 import type { TaskState } from "./state.ts";
 
 export interface AttemptView {
@@ -36,6 +36,22 @@ export interface CopyView {
   readonly node: string;
   /** `tail` is only the end of the log. */
   readonly holds: "all" | "tail";
+}
+
+/** A message and its delivery, as the REST API returns them. */
+export interface NotificationView {
+  readonly id: string;
+  readonly event: string;
+  readonly channel: string;
+  /** Set if it goes to this person, and not to the channel's fixed addresses. */
+  readonly account?: string;
+  readonly state: DeliveryState | "withheld";
+  /** When and on which node it reached that state; null before the first try. */
+  readonly at: string | null;
+  readonly node: string | null;
+  readonly error: string | null;
+  /** The id of the summary that was sent in its place. */
+  readonly summary: string | null;
 }
 
 /**

@@ -12,9 +12,9 @@ import {
   planJobs,
   type Situation,
 } from "../../core/allocation/plan.ts";
+import { backoffMs } from "../../core/backoff.ts";
 import { sameData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import { statedReason } from "../../core/task/state.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import { errorMessage, startsFrom } from "../base/session.ts";

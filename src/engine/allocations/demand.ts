@@ -1,7 +1,7 @@
 import type { Offer } from "../../core/allocation/allocation.ts";
 import { fitsWallTime, tasksPerNode } from "../../core/allocation/plan.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import { ownTypeFault } from "../execution/attempt-plan.ts";
 import { timeoutOf, type WallTimeDeps } from "../execution/wall-time.ts";
 import { isRunnable } from "../execution/worker-groups.ts";

@@ -5,10 +5,10 @@ import {
   readStoredItems,
   type Checksum,
 } from "../../core/group/item-file.ts";
-import { itemsPath } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
 import type { ArrayRequest, Axis } from "../../core/spec/array.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import { itemsPath } from "../../core/spec/group-files.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "../files/blob-text.ts";

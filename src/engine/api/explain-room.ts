@@ -1,14 +1,15 @@
 // The parts of `why` that are about kept room.
 
 import type { TaskCause } from "../../core/causes.ts";
-import { isGang, liveTry } from "../../core/gang/gang.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
+import { liveTry } from "../../core/gang/gang.ts";
 import type { Blocker, KeptForOther, Why } from "../../core/placement/explanation.ts";
 import type { Occupant } from "../../core/placement/host.ts";
 import { advisedTimeoutMs, deadlineOf, outlookOf } from "../../core/placement/kept-room.ts";
 import { mayPreempt } from "../../core/placement/preemption.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { isGang } from "../../core/spec/kinds.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { typeOfTask, whyOutlastsNode } from "../execution/wall-time.ts";
 import { workerGroups, type WorkerGroupsDeps } from "../execution/worker-groups.ts";

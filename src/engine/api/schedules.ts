@@ -1,6 +1,5 @@
 import { withChanger } from "../../core/access/caller.ts";
 import type { Rights } from "../../core/access/owner.ts";
-import { withPerson } from "../../core/access/person.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -14,7 +13,7 @@ import { assertPoolKnown } from "../../core/pool/membership.ts";
 import { votersOf } from "../../core/record/record.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { isAdmin } from "../../core/rights/privacy.ts";
-import { narrowed } from "../../core/rights/rights.ts";
+import { narrowed, withPerson } from "../../core/rights/rights.ts";
 import {
   type Backfill,
   type BackfillRequest,
@@ -24,7 +23,7 @@ import {
 } from "../../core/schedule/change.ts";
 import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
 import { runSpec, templateHash } from "../../core/schedule/runs.ts";
-import { isAlways, type Schedule } from "../../core/schedule/schedule.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import { previewOf, upcomingOf } from "../../core/schedule/upcoming.ts";
 import {
@@ -35,6 +34,7 @@ import {
 } from "../../core/schedule/view.ts";
 import { sleep } from "../../core/sleep.ts";
 import { undated } from "../../core/spec/file-reference.ts";
+import { isAlways } from "../../core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";

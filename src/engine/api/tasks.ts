@@ -1,10 +1,10 @@
 import { withEditor } from "../../core/access/caller.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isPack } from "../../core/group/plan.ts";
 import { stillCounts } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
+import { isPack } from "../../core/spec/kinds.ts";
 import type { Membership } from "../../core/spec/progress.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { runLine } from "../../core/stream/run-line.ts";

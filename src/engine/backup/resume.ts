@@ -1,11 +1,11 @@
 import { currentValue } from "../../core/backup/restored.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isGroup } from "../../core/group/plan.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { awaitsResume } from "../../core/register/value.ts";
 import { withSettings } from "../../core/schedule/change.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import { assertReady } from "../base/session.ts";
 import type { ProposeDeps } from "../groups/propose.ts";
 import { refusal, type RestoreDeps, setPhase } from "./restore.ts";

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { RpcRequest } from "../../core/peer/rpc.ts";
@@ -11,7 +12,6 @@ import type { PreparedBallot, ProposalResult, WholeChoice } from "../../core/reg
 import type { Content, MovedValue, Value } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Random } from "../../ports/random.ts";
 import type { StoreOperation } from "../../ports/store.ts";

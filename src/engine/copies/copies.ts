@@ -1,10 +1,10 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { copiesWanted, existsOnlyOn, tailAttemptOf } from "../../core/placement/copy-plan.ts";
 import { endedAttemptsOf, hasHoldings, holderOf, holdingsOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import { chunksOf } from "../base/chunks.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";

@@ -1,9 +1,9 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { Needs } from "../../core/placement/eligible.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
 import { isGangMember, isPreemptible, needsPermit } from "../../core/spec/kinds.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import { attemptKey } from "../../core/store/journal.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { needsKeeper, type SlotGroup, type Worker, type Workers } from "../execution/workers.ts";

@@ -1,7 +1,7 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { claimableAt } from "../../core/task/claimable-at.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { Resettable } from "../base/lifecycle.ts";

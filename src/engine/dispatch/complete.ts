@@ -1,3 +1,4 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { interrupted } from "../../core/membership/temporary.ts";
 import { savesPaths, withNote } from "../../core/output/checkpoint-paths.ts";
@@ -9,7 +10,7 @@ import { itemCodes } from "../../core/spec/pack.ts";
 import { attemptKey, type RunEnd } from "../../core/store/journal.ts";
 import { withAttemptEnd } from "../../core/task/late-outcome.ts";
 import { triesUsed, withPreemption } from "../../core/task/preemption.ts";
-import { backoffMs, commandAfter, growsMemory, outcomeOf } from "../../core/task/retry.ts";
+import { commandAfter, growsMemory, outcomeOf } from "../../core/task/retry.ts";
 import { ownState } from "../../core/task/state.ts";
 import { canSettle, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";

@@ -1,6 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { Needs } from "../../core/placement/eligible.ts";
 import {
   bottleneckOf,
   comparePreemptible,
@@ -11,6 +10,7 @@ import {
 import type { CompareShares } from "../../core/placement/ready-queue.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { gpuThousandthsOf } from "../../core/resources/resources.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import { addCount } from "../../core/stats/histogram.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";

@@ -1,8 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { Needs } from "../../core/placement/eligible.ts";
 import { withinCap } from "../../core/placement/gpu-cap.ts";
 import type { ReadyQueues, WaitingTask } from "../../core/placement/ready-queue.ts";
 import { amountText, gpuThousandthsOf, wholeGpu } from "../../core/resources/resources.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
 import { type GpuCapDeps, gpuCapOf } from "../membership/gpu-cap.ts";

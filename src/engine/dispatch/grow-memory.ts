@@ -1,6 +1,6 @@
 import { limits } from "../../core/limits.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { triesUsed } from "../../core/task/preemption.ts";
 import type { EnginePorts } from "../base/ports.ts";

@@ -3,7 +3,6 @@ import { withheldSlots } from "../../core/membership/health.ts";
 import { type Member, roomOfMember, type Vitals } from "../../core/membership/member.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { isSaving } from "../../core/output/checkpoint-paths.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import {
   type Host,
   hostWith,
@@ -16,6 +15,7 @@ import {
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isStopping } from "../../core/register/value.ts";
 import { idleRoom, type Keeping } from "../../core/resources/room.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import { currentPreemption } from "../../core/task/preemption.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { needsKeeper, type Workers } from "../execution/workers.ts";

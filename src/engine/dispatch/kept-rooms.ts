@@ -1,9 +1,9 @@
-import { isGang } from "../../core/gang/gang.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import type { Host } from "../../core/placement/host.ts";
 import { keepRoom, type KeptRoom } from "../../core/placement/kept-room.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isGang } from "../../core/spec/kinds.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { Gangs } from "../query/gangs.ts";
 import type { AnnouncedRoom, KeptRooms } from "../query/kept-reason.ts";
 import type { StartGate } from "../query/start-gate.ts";

@@ -1,13 +1,6 @@
 import { offerFor } from "../../core/driver/offer.ts";
 import { hasHome } from "../../core/placement/accounts.ts";
-import {
-  type Needs,
-  needsGpus,
-  needsKey,
-  needsOf,
-  suits,
-  wantedDriver,
-} from "../../core/placement/eligible.ts";
+import { needsGpus, suits, wantedDriver } from "../../core/placement/eligible.ts";
 import type { Start } from "../../core/placement/plan.ts";
 import {
   type ClaimTurn,
@@ -19,6 +12,7 @@ import {
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import { fitOf, mayFitOnCards } from "../../core/resources/room.ts";
+import { type Needs, needsKey, needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
 import { startsFrom } from "../base/session.ts";

@@ -1,6 +1,6 @@
 import { sameData } from "../../core/compare.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { type Needs, needsGpus } from "../../core/placement/eligible.ts";
+import { needsGpus } from "../../core/placement/eligible.ts";
 import { noTimeLimit } from "../../core/placement/host.ts";
 import { keepsLastSlot } from "../../core/placement/kept-room.ts";
 import {
@@ -18,6 +18,7 @@ import {
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import { holdFor, type Keeping } from "../../core/resources/room.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { StartGate } from "../query/start-gate.ts";

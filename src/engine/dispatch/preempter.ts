@@ -1,8 +1,8 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Start } from "../../core/placement/plan.ts";
 import type { Preemption, TaskRecord } from "../../core/record/record.ts";
 import { yieldsToDrain } from "../../core/task/preemption.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import type { Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

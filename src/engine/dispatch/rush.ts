@@ -1,4 +1,5 @@
-import { type Needs, needsGpus } from "../../core/placement/eligible.ts";
+import { needsGpus } from "../../core/placement/eligible.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Replica } from "../replica/replica.ts";
 

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Members } from "../membership/members.ts";
 

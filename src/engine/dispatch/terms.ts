@@ -1,6 +1,5 @@
 // Tells the planner which nodes may take a task, and which of them it prefers.
 
-import { isInputFile } from "../../core/group/plan.ts";
 import { retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
@@ -8,6 +7,7 @@ import { needsGpus } from "../../core/placement/eligible.ts";
 import type { Action, Terms } from "../../core/placement/plan.ts";
 import type { WaitingTask } from "../../core/placement/ready-queue.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isInputFile } from "../../core/spec/group-files.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { requiredDirectory } from "../../core/task/sealed-environment.ts";
 import { type WallTimeDeps, whyOutlastsNode } from "../execution/wall-time.ts";

@@ -1,5 +1,4 @@
 import type { TaskId } from "../../core/ids.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { bottleneckOf } from "../../core/placement/fair-share.ts";
 import { timeoutClassOf } from "../../core/placement/kept-room.ts";
 import {
@@ -8,6 +7,7 @@ import {
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import { expiryOf } from "../../core/task/expiry.ts";
 import { endsWithChange, type StartBlocker } from "../../core/task/start-blocker.ts";
 import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../core/backoff.ts";
 import { bytesText, joinChunks } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
@@ -16,7 +17,6 @@ import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import type { PackedOutputs, StoredBlob } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

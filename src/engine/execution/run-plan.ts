@@ -2,7 +2,6 @@ import { isAllocationJob } from "../../core/allocation/allocation.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { unmixedMask } from "../../core/gpu/identify.ts";
-import { isPack } from "../../core/group/plan.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import { firstKnownAttempt } from "../../core/record/attempts.ts";
@@ -16,6 +15,7 @@ import { asCallersChoice, keyRefusal, pluginRefusal } from "../../core/rights/fi
 import { scheduleVariables } from "../../core/schedule/runs.ts";
 import { checkpointFiles } from "../../core/spec/checkpoint.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import { isPack } from "../../core/spec/kinds.ts";
 import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
 import {
   isSubmittedType,

@@ -1,8 +1,8 @@
-import { isPack } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { newestAttempts } from "../../core/record/attempts.ts";
 import type { Started, TaskRecord } from "../../core/record/record.ts";
 import { neverStarted } from "../../core/register/commands.ts";
+import { isPack } from "../../core/spec/kinds.ts";
 import { boundedTimeout } from "../../core/spec/timeout-max.ts";
 import { attemptKey, type JournalStarting, type RunEnd } from "../../core/store/journal.ts";
 import { withoutVariables } from "../../core/stream/shell-variables.ts";

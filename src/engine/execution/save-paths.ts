@@ -1,11 +1,11 @@
 // Saves a task's `checkpointPaths` between the end of its processes and its outcome.
 // @see docs/protocol.md#checkpoint-paths
 
+import { backoffMs } from "../../core/backoff.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeUnwritten, filesAfter, ownUploads } from "../../core/output/checkpoint-paths.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { votersOf } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
@@ -15,8 +15,8 @@ import {
   nextCheckpoint,
   type SavedFiles,
 } from "../../core/spec/checkpoint.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import { attemptKey } from "../../core/store/journal.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import { errorMessage } from "../base/session.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { whyOutlasts } from "../../core/membership/temporary.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { typeVersionOf } from "../../core/spec/submitted-file.ts";
 import { boundedTimeout } from "../../core/spec/timeout-max.ts";

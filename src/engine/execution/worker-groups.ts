@@ -1,10 +1,11 @@
 import { supports } from "../../core/features.ts";
 import { describeWake, wakeView } from "../../core/membership/wake.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
-import { type Needs, suits, wantedDriver } from "../../core/placement/eligible.ts";
+import { suits, wantedDriver } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, memberGroups } from "../../core/placement/node-groups.ts";
 import { isUnrunnable, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
 import { countThatFit } from "../../core/resources/room.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import { offersType } from "../../core/spec/submitted-file.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";

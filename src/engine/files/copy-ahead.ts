@@ -3,10 +3,10 @@
 
 import type { NodeId } from "../../core/ids.ts";
 import { type Blob, bytesOfAll, largeBlobs, noRoom } from "../../core/output/large-files.ts";
-import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { pickGpuOptions, withImpliedGpu } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { sleep } from "../../core/sleep.ts";
+import { type Needs, needsOf } from "../../core/spec/needs.ts";
 import type { CopyProgress, PlannedUploads, SubmitControl } from "../../ports/control/submit.ts";
 import { type Holder, type HoldersDeps, holdingOf, likelyHolders } from "./holders.ts";
 import { storeBlobsOn } from "./replicate-blobs.ts";

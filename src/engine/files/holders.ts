@@ -2,8 +2,8 @@
 
 import type { NodeId } from "../../core/ids.ts";
 import { type Blob, bytesOfAll } from "../../core/output/large-files.ts";
-import type { Needs } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 

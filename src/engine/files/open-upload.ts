@@ -1,10 +1,9 @@
 import { skipBytes } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isInputFile } from "../../core/group/plan.ts";
-import { uploadsOf } from "../../core/group/plan.ts";
 import { isShortened } from "../../core/record/chain.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import { isInputFile, uploadsOf } from "../../core/spec/group-files.ts";
 import { pathBelow } from "../../core/spec/spec.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import { environmentGone } from "../../core/task/sealed-environment.ts";

@@ -1,9 +1,9 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { votersOf } from "../../core/record/record.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";

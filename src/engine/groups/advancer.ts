@@ -1,6 +1,5 @@
 import { sameData } from "../../core/compare.ts";
-import { isGang } from "../../core/gang/gang.ts";
-import { concludeSteps, countEnds, hasBegun, hasEnded } from "../../core/group/advance.ts";
+import { concludeSteps, countEnds, hasEnded } from "../../core/group/advance.ts";
 import { groupOutcome } from "../../core/group/counts.ts";
 import type { Items } from "../../core/group/items.ts";
 import { grantPlaces, stopOf, withLaunches } from "../../core/group/launch.ts";
@@ -9,7 +8,8 @@ import type { StateOf } from "../../core/group/member-state.ts";
 import type { Plan } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { withRankZero } from "../../core/output/checkpoint-paths.ts";
-import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { type TaskRecord, votersOf, hasBegun } from "../../core/record/record.ts";
+import { isGang } from "../../core/spec/kinds.ts";
 import type { GroupOutbox, Progress } from "../../core/spec/progress.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import type { Stalls } from "../query/stalls.ts";

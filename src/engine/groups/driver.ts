@@ -1,11 +1,10 @@
 import { supports } from "../../core/features.ts";
-import { hasBegun } from "../../core/group/advance.ts";
-import { isGroup } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { runsPoolSuffix } from "../../core/pool/membership.ts";
-import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { type TaskRecord, votersOf, hasBegun } from "../../core/record/record.ts";
 import { unended } from "../../core/spec/dependency.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import { claimableInMs } from "../../core/task/claimable-at.ts";
+import { runsPoolSuffix } from "../../core/task/permit-rule.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import { errorMessage, isCaughtUp, type Session } from "../base/session.ts";
 import { createTurns, type Turns } from "../base/turns.ts";

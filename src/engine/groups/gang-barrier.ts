@@ -1,4 +1,3 @@
-import { outcomeCause } from "../../core/causes.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { liveTry, verdictAtBarrier } from "../../core/gang/gang.ts";
 import type { TaskId } from "../../core/ids.ts";
@@ -8,6 +7,7 @@ import { portVariables } from "../../core/resources/ports.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { GangTry, Placement } from "../../core/spec/gang-try.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
+import { outcomeCause } from "../../core/task/cause-of.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import { ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { createPeriodic } from "../base/lifecycle.ts";

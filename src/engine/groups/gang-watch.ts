@@ -1,6 +1,6 @@
-import { isGang } from "../../core/gang/gang.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isGang } from "../../core/spec/kinds.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Picker } from "../dispatch/picker.ts";

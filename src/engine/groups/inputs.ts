@@ -1,19 +1,15 @@
 import { canonicalBytes } from "../../core/canonical.ts";
-import { outcomeCause } from "../../core/causes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import {
-  inputsDirectory,
-  isGroup,
-  type Plan,
-  tablesDirectory,
-  variablePrefix,
-} from "../../core/group/plan.ts";
+import { type Plan, variablePrefix } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { formatFileList, type FileReference } from "../../core/spec/file-reference.ts";
+import { inputsDirectory, tablesDirectory } from "../../core/spec/group-files.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
+import { outcomeCause } from "../../core/task/cause-of.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import { chunksOf } from "../base/chunks.ts";
 import { storeText } from "../files/blob-text.ts";

@@ -3,9 +3,9 @@
 
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { type Needs, needsOf } from "../../core/spec/needs.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { CollectDeps } from "../execution/collect-outputs.ts";
 import type { InputsDeps } from "./inputs.ts";

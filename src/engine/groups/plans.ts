@@ -1,7 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { Renumbering } from "../../core/group/moves.ts";
-import { arrayPlan, type Plan, planPath } from "../../core/group/plan.ts";
+import { arrayPlan, type Plan } from "../../core/group/plan.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import { planPath } from "../../core/spec/group-files.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { readWhole, readWholeBlob } from "../files/blob-text.ts";
 import { type BlobDeps, requireBlob } from "./availability.ts";

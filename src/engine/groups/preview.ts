@@ -1,10 +1,11 @@
 import { BlanketError } from "../../core/errors.ts";
 import { placeIn, stepVariables } from "../../core/group/member-records.ts";
-import { arrayPlan, isGroup, type Plan, type PlanStep } from "../../core/group/plan.ts";
+import { arrayPlan, type Plan, type PlanStep } from "../../core/group/plan.ts";
 import type { StepPreview, SubmissionPreview } from "../../core/group/view.ts";
 import { taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { firstRecord } from "../../core/record/record.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { type Environment, mergedEnvironment } from "../../core/task-type/environment.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";

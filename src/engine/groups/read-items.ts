@@ -3,12 +3,13 @@ import { inlineItems, numbered, plainItem } from "../../core/group/inline-items.
 import { formatOfPath, isJsonArray, readStoredItems } from "../../core/group/item-file.ts";
 import type { Item, Items } from "../../core/group/items.ts";
 import { stepVariables } from "../../core/group/member-records.ts";
-import { inputsDirectory, isGroupFile, itemsPath, type Plan } from "../../core/group/plan.ts";
+import type { Plan } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
 import { isWithin, matchPaths, slicesOf } from "../../core/output/match-tree.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import type { StepItems } from "../../core/spec/array.ts";
 import { type FileReference, parseFileList, undated } from "../../core/spec/file-reference.ts";
+import { inputsDirectory, isGroupFile, itemsPath } from "../../core/spec/group-files.ts";
 import { pathBelow, type TaskSpec } from "../../core/spec/spec.ts";
 import { withoutFileParts } from "../../core/spec/submitted-file.ts";
 import { assertDefined, filledWhole } from "../../core/task-type/step-controls.ts";

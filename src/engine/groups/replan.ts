@@ -1,20 +1,19 @@
 import { checkedAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
-import {
-  arrayPlan,
-  isGroupFile,
-  isInputFile,
-  isPlanFile,
-  variablePrefix,
-  assertNoGroupFile,
-  isGroup,
-} from "../../core/group/plan.ts";
+import { arrayPlan, variablePrefix } from "../../core/group/plan.ts";
 import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { sealedEnvironmentOf } from "../../core/spec/file-reference.ts";
+import {
+  isGroupFile,
+  isInputFile,
+  isPlanFile,
+  assertNoGroupFile,
+} from "../../core/spec/group-files.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import { type TaskSpec, withOptionsApplied, withRequirements } from "../../core/spec/spec.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import {

@@ -3,8 +3,8 @@
 import { type NodeId, taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
-import type { Needs } from "../../core/placement/eligible.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { expandLists } from "../files/file-lists.ts";

@@ -2,10 +2,11 @@
 
 import type { Items } from "../../core/group/items.ts";
 import { type Place, placeIn, stepVariables } from "../../core/group/member-records.ts";
-import { isRunFile, type PlanStep } from "../../core/group/plan.ts";
+import type { PlanStep } from "../../core/group/plan.ts";
 import { requireFiles, usedPaths } from "../../core/group/uses.ts";
 import { votersOf } from "../../core/record/record.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import { isRunFile } from "../../core/spec/group-files.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { filledWhole } from "../../core/task-type/step-controls.ts";
 import { readIndex, referencesTo } from "../files/run-files.ts";

@@ -8,10 +8,10 @@ import {
   toFenceView,
 } from "../../core/membership/health.ts";
 import { hasHome } from "../../core/placement/accounts.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { directoryDigest, directoryNeed } from "../../core/placement/local-directory.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";

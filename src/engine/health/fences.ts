@@ -13,8 +13,8 @@ import { isFailure, isSuccess, marksOf, type Verdict } from "../../core/health/v
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Fence } from "../../core/membership/health.ts";
-import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { type Needs, needsOf } from "../../core/spec/needs.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";

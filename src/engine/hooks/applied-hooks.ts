@@ -1,6 +1,6 @@
-import type { Hook } from "../../core/hook/hook.ts";
 import { secretFault } from "../../core/hook/verify.ts";
 import type { StoredType } from "../../core/named/values.ts";
+import type { Hook } from "../../core/task-type/hook-table.ts";
 import type { Types } from "../../ports/types.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { NamedIndex } from "../replica/named-index.ts";

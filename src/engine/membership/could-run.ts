@@ -3,10 +3,11 @@ import { fenceInForce } from "../../core/membership/health.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
-import { type Needs, suits, wantedDriver } from "../../core/placement/eligible.ts";
+import { suits, wantedDriver } from "../../core/placement/eligible.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { fitOf } from "../../core/resources/room.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import { offersType } from "../../core/spec/submitted-file.ts";
 
 export function couldRun(seen: SeenMember, needs: Needs, also?: "syncing"): boolean {

@@ -1,6 +1,5 @@
 // Which machines can be woken, and for which tasks.
 
-import { isGroup } from "../../core/group/plan.ts";
 import type { Hash, NodeId } from "../../core/ids.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
@@ -12,8 +11,8 @@ import {
   wakeStatus,
   type WakeStatus,
 } from "../../core/membership/wake.ts";
-import { type Needs, needsKey, needsOf } from "../../core/placement/eligible.ts";
-import { isService } from "../../core/spec/kinds.ts";
+import { isService, isGroup } from "../../core/spec/kinds.ts";
+import { type Needs, needsKey, needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { couldRunIfAlive } from "./could-run.ts";
 import type { Members } from "./members.ts";

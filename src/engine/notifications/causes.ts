@@ -1,11 +1,11 @@
 // Why a group failed: its first failures, and the end of the first log among them.
 
 import { type Failure, firstFailures, type MemberQuery } from "../../core/group/failures.ts";
-import { isGroup } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Notice } from "../../core/notify/notices.ts";
 import { itemView } from "../../core/pack/item-view.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import { hasFailed, ownState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { lagging } from "../groups/availability.ts";

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
@@ -6,7 +7,6 @@ import { describeNoChannel } from "../../core/notify/view.ts";
 import { isQueueChannel } from "../../core/plugin/queue.ts";
 import type { Receipt } from "../../core/record/receipt.ts";
 import { typeKeyOf } from "../../core/spec/submitted-file.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import { Refusal } from "../../ports/courier.ts";
 import { errorMessage } from "../base/session.ts";
 import {

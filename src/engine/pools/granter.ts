@@ -1,8 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
-import { needsKey, needsOf } from "../../core/placement/eligible.ts";
 import { emptyPool, type Pool } from "../../core/pool/pool.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { needsKey, needsOf } from "../../core/spec/needs.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import { errorMessage, isCaughtUp } from "../base/session.ts";
 import { createTurns, type Turns } from "../base/turns.ts";

@@ -1,10 +1,10 @@
 import { correctedTime } from "../../core/membership/clocks.ts";
-import { type Needs, needsKey, needsOf } from "../../core/placement/eligible.ts";
 import type { Waiter } from "../../core/placement/pool-waiters.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { excessOf, type Permit, type Pool, type Starts } from "../../core/pool/pool.ts";
 import { grant, settle } from "../../core/pool/step.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { type Needs, needsKey, needsOf } from "../../core/spec/needs.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { GpuCap } from "../dispatch/gpu-cap.ts";

@@ -1,9 +1,10 @@
 import type { TaskId } from "../../core/ids.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { bottleneckOf } from "../../core/placement/fair-share.ts";
 import { createWaiters, type Waiter, type Waiters } from "../../core/placement/pool-waiters.ts";
-import { laneOf, permitRule } from "../../core/pool/membership.ts";
+import { laneOf } from "../../core/pool/membership.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { needsOf } from "../../core/spec/needs.ts";
+import { permitRule } from "../../core/task/permit-rule.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { FairShare } from "../dispatch/fair-share.ts";
 import type { StartGate } from "../query/start-gate.ts";

@@ -1,6 +1,6 @@
-import { needsOf } from "../../core/placement/eligible.ts";
 import { comparePick } from "../../core/placement/ready-queue.ts";
 import { emptyPool, excessOf, type Pool, useOf } from "../../core/pool/pool.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { NamedIndex } from "../replica/named-index.ts";

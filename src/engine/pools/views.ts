@@ -4,10 +4,8 @@ import { limits } from "../../core/limits.ts";
 import {
   declaredRule,
   laneOf,
-  permitRule,
   perValueOf,
   rulesOf,
-  runsPoolSuffix,
   strictest,
 } from "../../core/pool/membership.ts";
 import { emptyPool } from "../../core/pool/pool.ts";
@@ -16,6 +14,7 @@ import type { TaskRecord } from "../../core/record/record.ts";
 import { formatRate, type PoolRule } from "../../core/spec/pool-rule.ts";
 import { maskVariables, runVariables } from "../../core/task-type/run-variables.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
+import { permitRule, runsPoolSuffix } from "../../core/task/permit-rule.ts";
 import type { Gangs } from "../query/gangs.ts";
 import { type PoolReasonDeps, whyPoolHeld } from "../query/pool-reasons.ts";
 import type { StartGate } from "../query/start-gate.ts";

@@ -1,6 +1,6 @@
-import { needsKey, needsOf } from "../../core/placement/eligible.ts";
-import { permitRule } from "../../core/pool/membership.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { needsKey, needsOf } from "../../core/spec/needs.ts";
+import { permitRule } from "../../core/task/permit-rule.ts";
 import type { GpuCap } from "../dispatch/gpu-cap.ts";
 import { type Wakeable, type WakeableDeps, wakeableFor } from "../membership/wakeable.ts";
 import type { Gangs } from "../query/gangs.ts";

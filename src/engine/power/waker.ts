@@ -12,7 +12,7 @@ import {
   wakeAfterMs,
   wakeMsMax,
 } from "../../core/membership/wake.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { Power } from "../../ports/power.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";

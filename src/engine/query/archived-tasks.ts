@@ -1,6 +1,6 @@
-import { causeOf } from "../../core/causes.ts";
 import { withLaterFields } from "../../core/older-data/archived-task.ts";
 import type { Membership } from "../../core/spec/progress.ts";
+import { causeOf } from "../../core/task/cause-of.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import {
   comparePositions,

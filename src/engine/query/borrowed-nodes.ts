@@ -1,7 +1,7 @@
 import { describeAllocation } from "../../core/allocation/plan.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import { timeoutOf, type WallTimeDeps, whyOutlastsNode } from "../execution/wall-time.ts";
 
 /**

@@ -1,8 +1,8 @@
 import { reservedForMs } from "../../core/cleanup/cleanup-record.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import { comparePositions } from "../../core/task/filter.ts";
 import type { StartBlocker } from "../../core/task/start-blocker.ts";
 import type { TaskState } from "../../core/task/state.ts";

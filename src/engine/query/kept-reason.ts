@@ -1,10 +1,11 @@
 import { shortIdDigits, type NodeId } from "../../core/ids.ts";
-import { type Needs, suits } from "../../core/placement/eligible.ts";
+import { suits } from "../../core/placement/eligible.ts";
 import type { Host, TimeLimit } from "../../core/placement/host.ts";
 import { type KeptRoom, mayBackfill } from "../../core/placement/kept-room.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { fitOf, type Room, withoutHold } from "../../core/resources/room.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Replica } from "../replica/replica.ts";
 

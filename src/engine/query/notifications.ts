@@ -1,7 +1,8 @@
 import { type Notice, noticesOf } from "../../core/notify/notices.ts";
 import { accountIn } from "../../core/notify/recipients.ts";
-import { type NotificationView, toNotificationView } from "../../core/notify/view.ts";
+import { toNotificationView } from "../../core/notify/view.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import type { NotificationView } from "../../core/task/task-view.ts";
 import {
   type ChannelNodesDeps,
   isHeartbeat,

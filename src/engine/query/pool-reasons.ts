@@ -1,11 +1,12 @@
 import type { Reason } from "../../core/causes.ts";
 import { namedId } from "../../core/named/named.ts";
-import { laneOf, permitRule } from "../../core/pool/membership.ts";
+import { laneOf } from "../../core/pool/membership.ts";
 import { emptyPool, type Shortage, shortageOf, useOf } from "../../core/pool/pool.ts";
 import { describeShortage } from "../../core/pool/view.ts";
 import { votersOf } from "../../core/record/record.ts";
 import type { PoolRule } from "../../core/spec/pool-rule.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
+import { permitRule } from "../../core/task/permit-rule.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import { whyNoQuorum } from "../consensus/take-over.ts";

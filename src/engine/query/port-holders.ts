@@ -1,7 +1,7 @@
-import { needsOf } from "../../core/placement/eligible.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { fixedPorts, portResources } from "../../core/resources/ports.ts";
 import { namesWith } from "../../core/resources/room.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";

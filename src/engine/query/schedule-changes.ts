@@ -1,5 +1,5 @@
 import { templateHash } from "../../core/schedule/runs.ts";
-import type { TaskTemplate } from "../../core/schedule/schedule.ts";
+import type { TaskTemplate } from "../../core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { NamedIndex } from "../replica/named-index.ts";

@@ -1,12 +1,12 @@
 import type { Reason } from "../../core/causes.ts";
 import { shortIdDigits } from "../../core/ids.ts";
-import { permitRule } from "../../core/pool/membership.ts";
 import { isPermitted } from "../../core/pool/pool.ts";
 import { epochOf } from "../../core/record/chain.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { type Value, initialValue } from "../../core/register/value.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { whyLeased, whyOwnerAway, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
+import { permitRule } from "../../core/task/permit-rule.ts";
 import { restraintOn } from "../../core/task/restraint.ts";
 import { type StartBlocker, type StartFacts, startBlocker } from "../../core/task/start-blocker.ts";
 import { type TaskState, taskState } from "../../core/task/state.ts";

@@ -3,12 +3,13 @@
 
 import type { Reason } from "../../core/causes.ts";
 import { shortIdDigits, type TaskId } from "../../core/ids.ts";
-import { needsKey, needsOf } from "../../core/placement/eligible.ts";
 import { blockersAmong } from "../../core/placement/why.ts";
-import { laneOf, permitRule } from "../../core/pool/membership.ts";
+import { laneOf } from "../../core/pool/membership.ts";
 import { shortageOf, useOf } from "../../core/pool/pool.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { needsKey, needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
+import { permitRule } from "../../core/task/permit-rule.ts";
 import { workerGroups, type WorkerGroupsDeps } from "../execution/worker-groups.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { NamedIndex } from "../replica/named-index.ts";

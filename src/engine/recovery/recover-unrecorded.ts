@@ -1,8 +1,8 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
 import { attemptKey, type JournalEntry, type JournalStarting } from "../../core/store/journal.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";

@@ -1,6 +1,6 @@
+import { backoffMs } from "../../core/backoff.ts";
 import { isDiskFull } from "../../core/disk-full.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

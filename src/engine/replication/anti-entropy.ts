@@ -1,3 +1,4 @@
+import { backoffMs } from "../../core/backoff.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { isPlaceholder, type Vitals } from "../../core/membership/member.ts";
@@ -9,7 +10,6 @@ import {
 } from "../../core/reconcile/comparison.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import { syncTokens } from "../access/token-sync.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

@@ -2,17 +2,11 @@ import { sameData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
 import { withMissedNotice } from "../../core/notify/notices.ts";
-import { hasTags, needsOf } from "../../core/placement/eligible.ts";
+import { hasTags } from "../../core/placement/eligible.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { isStopping } from "../../core/register/value.ts";
 import { pinnedNode, runId } from "../../core/schedule/runs.ts";
-import {
-  atBoot,
-  hasTicks,
-  isAlways,
-  type Outbox,
-  type Schedule,
-} from "../../core/schedule/schedule.ts";
+import type { Outbox, Schedule } from "../../core/schedule/schedule.ts";
 import {
   isClockCorrected,
   skipTicks,
@@ -23,6 +17,8 @@ import {
   withClockCorrected,
 } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
+import { needsOf } from "../../core/spec/needs.ts";
+import { atBoot, hasTicks, isAlways } from "../../core/spec/schedule-definition.ts";
 import { errorMessage } from "../base/session.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import type { Replica } from "../replica/replica.ts";

@@ -1,9 +1,10 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
-import { hasTags, needsOf } from "../../core/placement/eligible.ts";
+import { hasTags } from "../../core/placement/eligible.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { carried } from "../../core/register/value.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
 import type { Replica } from "../replica/replica.ts";

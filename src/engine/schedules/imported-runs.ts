@@ -6,7 +6,7 @@ import {
   isAlways,
   type ScheduleDefinition,
   type TaskTemplate,
-} from "../../core/schedule/schedule.ts";
+} from "../../core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Members } from "../membership/members.ts";
 

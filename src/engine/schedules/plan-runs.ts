@@ -1,20 +1,17 @@
-import { withPerson } from "../../core/access/person.ts";
 import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { alwaysFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import { whyNotForPerson } from "../../core/placement/accounts.ts";
-import { hasTags, needsOf } from "../../core/placement/eligible.ts";
+import { hasTags } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
+import { withPerson } from "../../core/rights/rights.ts";
 import { runId, templateHash, uncheckedSpec } from "../../core/schedule/runs.ts";
-import {
-  isAlways,
-  type Outbox,
-  type PlannedRun,
-  type Schedule,
-} from "../../core/schedule/schedule.ts";
+import type { Outbox, PlannedRun, Schedule } from "../../core/schedule/schedule.ts";
+import { needsOf } from "../../core/spec/needs.ts";
+import { isAlways } from "../../core/spec/schedule-definition.ts";
 import { requiring, type TaskSpec } from "../../core/spec/spec.ts";
 import { offersType } from "../../core/spec/submitted-file.ts";
 import { underRights } from "../access/task-rights.ts";

@@ -4,16 +4,16 @@ import { hasTags } from "../../core/placement/eligible.ts";
 import { votersOf } from "../../core/record/record.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { restartTimes } from "../../core/schedule/always.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
+import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
+import type { Trouble } from "../../core/schedule/trouble.ts";
+import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
 import {
   atBoot,
   hasTicks,
   isAlways,
-  type Schedule,
   type ScheduleDefinition,
-} from "../../core/schedule/schedule.ts";
-import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
-import type { Trouble } from "../../core/schedule/trouble.ts";
-import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
+} from "../../core/spec/schedule-definition.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { entryOfTask } from "../files/submitted-files.ts";

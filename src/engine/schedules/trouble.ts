@@ -2,11 +2,10 @@ import { formatDuration } from "../../core/duration.ts";
 import { type NodeId, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { olderCause } from "../../core/older-data/reason-sentences.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { quorum } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { hasTicks, isAlways, type Schedule } from "../../core/schedule/schedule.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import {
@@ -18,6 +17,8 @@ import {
   startGraceMs,
   type Trouble,
 } from "../../core/schedule/trouble.ts";
+import { needsOf } from "../../core/spec/needs.ts";
+import { hasTicks, isAlways } from "../../core/spec/schedule-definition.ts";
 import { isCaughtUp } from "../base/session.ts";
 import { wakeGraceMs } from "../membership/wakeable.ts";
 import type { TaskPresenter } from "../query/task-view.ts";

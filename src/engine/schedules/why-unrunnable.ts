@@ -1,6 +1,6 @@
-import type { Needs } from "../../core/placement/eligible.ts";
 import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";

@@ -1,6 +1,6 @@
-import { isGroup } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
 import { toResourcesView } from "../../core/resources/resources.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import type { CurrentStatsView, QueueView } from "../../core/stats/view.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { StartGate } from "../query/start-gate.ts";

@@ -1,5 +1,5 @@
 import type { OwnerView } from "../../core/access/owner.ts";
-import { isGroup } from "../../core/group/plan.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import { unlaunched } from "../../core/stats/count-record.ts";
 import { reservedTime } from "../../core/stats/reserved-time.ts";
 import type { TaskIndex } from "../replica/task-index.ts";

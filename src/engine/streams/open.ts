@@ -1,11 +1,11 @@
 // The node that a client calls. It passes the frames to and from the task's node unchanged.
 
 import { BlanketError } from "../../core/errors.ts";
-import { isGroup } from "../../core/group/plan.ts";
 import { type NodeId, shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { BulkRequest } from "../../core/peer/bulk.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import { bytesOfFrames, type Frame, framesOf } from "../../core/stream/frames.ts";
 import type { StreamRequest, StreamVerb } from "../../core/stream/request.ts";
 import { readSignal } from "../../core/stream/signals.ts";

@@ -1,8 +1,8 @@
 import { crontabDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isGang } from "../../core/gang/gang.ts";
 import { gpuOptionIn } from "../../core/resources/gpu-options.ts";
 import { amountText, gpuThousandthsOf, wholeGpu } from "../../core/resources/resources.ts";
+import { isGang } from "../../core/spec/kinds.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { gpuCapOf } from "../membership/gpu-cap.ts";

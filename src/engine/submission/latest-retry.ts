@@ -1,6 +1,7 @@
-import { inputsDirectory, isInputFile, variablePrefix } from "../../core/group/plan.ts";
+import { variablePrefix } from "../../core/group/plan.ts";
 import { awaitedRound } from "../../core/group/reopen.ts";
 import type { Dependency } from "../../core/spec/dependency.ts";
+import { inputsDirectory, isInputFile } from "../../core/spec/group-files.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Replica } from "../replica/replica.ts";
 

@@ -1,27 +1,24 @@
 import { submitterNames, type Person } from "../../core/access/owner.ts";
-import { checkedAs, runsAs, withPerson } from "../../core/access/person.ts";
+import { checkedAs, runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { packsFeature } from "../../core/features.ts";
 import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
 import { invalidArray } from "../../core/group/item-text.ts";
 import type { Items } from "../../core/group/items.ts";
-import {
-  isGroup,
-  assertNoGroupFile,
-  itemsPath,
-  variablePrefix,
-  arrayPlan,
-} from "../../core/group/plan.ts";
+import { variablePrefix, arrayPlan } from "../../core/group/plan.ts";
 import { awaitedRound } from "../../core/group/reopen.ts";
 import { limits } from "../../core/limits.ts";
 import { checkUploadPath } from "../../core/output/upload-path.ts";
 import { assertPackable } from "../../core/pack/refusals.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
+import { withPerson } from "../../core/rights/rights.ts";
 import type { ArrayRequest, ArraySpec } from "../../core/spec/array.ts";
 import { type Dependency, type DependencyRequest, inputNames } from "../../core/spec/dependency.ts";
 import { formatFileList, type FileReference } from "../../core/spec/file-reference.ts";
+import { assertNoGroupFile, itemsPath } from "../../core/spec/group-files.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/spec/spec.ts";
 import type { PlainSubmission, Submission } from "../../core/spec/submission.ts";
 import { isSubmittedType, stemOf } from "../../core/spec/submitted-file.ts";

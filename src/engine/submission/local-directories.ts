@@ -2,9 +2,9 @@
 
 import { runsAs } from "../../core/access/person.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { directoryNeed, hasSameInode, isOtherCopy } from "../../core/placement/local-directory.ts";
 import type { LocalDirectory } from "../../core/spec/file-reference.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";

@@ -1,17 +1,12 @@
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature, packsFeature, preciseRetriesFeature } from "../../core/features.ts";
 import { nestingProblem } from "../../core/group/nesting.ts";
-import {
-  isPlanFile,
-  type Plan,
-  planPath,
-  type PlanStep,
-  assertNoGroupFile,
-} from "../../core/group/plan.ts";
+import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, assignedIn, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { assertPackable } from "../../core/pack/refusals.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import { isPlanFile, planPath, assertNoGroupFile } from "../../core/spec/group-files.ts";
 import { requiring, type TaskSpec } from "../../core/spec/spec.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";

@@ -3,11 +3,11 @@
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { needsOf } from "../../core/placement/eligible.ts";
 import { noTimeLimit, type Occupant, without } from "../../core/placement/host.ts";
 import { backfillMsMax, isKeptFrom } from "../../core/placement/kept-room.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isStopping } from "../../core/register/value.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { longestStopMs } from "../../core/stop/grace.ts";
 import { changedFields, editSpec, type TaskEdit } from "../../core/task/edit.ts";

@@ -3,7 +3,7 @@ import type { Changer } from "../../core/access/owner.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
 import { answered } from "../../core/group/approval.ts";
-import { isGroup, arrayPlan } from "../../core/group/plan.ts";
+import { arrayPlan } from "../../core/group/plan.ts";
 import { hexOf, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { assertNotPack, assertPackable } from "../../core/pack/refusals.ts";
 import { assertPoolKnown, cannotLeavePool, ownRule, withPool } from "../../core/pool/membership.ts";
@@ -14,6 +14,7 @@ import type { ClaimedValue, Content, OpenValue } from "../../core/register/value
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { isAdmin } from "../../core/rights/privacy.ts";
 import { changesWhatRuns } from "../../core/rights/restriction.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import type { Approval } from "../../core/spec/progress.ts";
 import { requiring, specHash, type TaskSpec } from "../../core/spec/spec.ts";
 import {

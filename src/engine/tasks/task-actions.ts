@@ -1,9 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
-import { hasBegun } from "../../core/group/advance.ts";
-import { isGroup } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import { votersOf, type TaskRecord } from "../../core/record/record.ts";
+import { votersOf, type TaskRecord, hasBegun } from "../../core/record/record.ts";
 import { acceptsRevision, type Revisions } from "../../core/register/revision.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Runs } from "../execution/runs.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";

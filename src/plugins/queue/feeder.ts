@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { backoffMs } from "../../core/backoff.ts";
 import { limits } from "../../core/limits.ts";
 import { pluginProblem } from "../../core/plugin/plugin.ts";
 import type { QueueOutcome } from "../../core/plugin/queue.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Params, Session } from "../session.ts";
 import type { Plugin, PluginListener } from "../supervisor.ts";

@@ -1,6 +1,5 @@
 import type { Rights } from "../../core/access/owner.ts";
 import type { BackfillRequest, ScheduleSettings } from "../../core/schedule/change.ts";
-import type { ScheduleDefinition } from "../../core/schedule/schedule.ts";
 import type {
   PreviewRequest,
   PreviewView,
@@ -8,6 +7,7 @@ import type {
   UpcomingView,
 } from "../../core/schedule/upcoming.ts";
 import type { BackfillView, ScheduleView } from "../../core/schedule/view.ts";
+import type { ScheduleDefinition } from "../../core/spec/schedule-definition.ts";
 import type { TaskFilter } from "../../core/task/filter.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 

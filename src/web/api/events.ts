@@ -1,8 +1,8 @@
 import { effect, signal } from "@preact/signals";
 
 import { endpoint } from "../../client/api/endpoint.ts";
+import { backoffMs } from "../../core/backoff.ts";
 import type { EventView } from "../../core/events/event.ts";
-import { backoffMs } from "../../core/task/retry.ts";
 import { api, open } from "./request.ts";
 import { serverEvents } from "./server-events.ts";
 import { updates } from "./updates.ts";

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 
 import { describeCounts } from "../../core/group/counts.ts";
-import type { GroupCounts } from "../../core/group/view.ts";
+import type { GroupCounts } from "../../core/task/group-view.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import { Icon, type IconName } from "./icon.tsx";
 

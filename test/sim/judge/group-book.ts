@@ -1,6 +1,6 @@
-import { isGroup } from "../../../src/core/group/plan.ts";
 import type { TaskRecord } from "../../../src/core/record/record.ts";
 import type { GangTry } from "../../../src/core/spec/gang-try.ts";
+import { isGroup } from "../../../src/core/spec/kinds.ts";
 import type { Progress } from "../../../src/core/spec/progress.ts";
 import { isFinal, ownState, type TaskState } from "../../../src/core/task/state.ts";
 

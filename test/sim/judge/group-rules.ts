@@ -1,6 +1,5 @@
-import { isGang } from "../../../src/core/gang/gang.ts";
-import { isGroup } from "../../../src/core/group/plan.ts";
 import { firstRoundOf } from "../../../src/core/group/rounds.ts";
+import { isGroup, isGang } from "../../../src/core/spec/kinds.ts";
 import { type Progress, stepCodes } from "../../../src/core/spec/progress.ts";
 import { hasFailed, type TaskState } from "../../../src/core/task/state.ts";
 import { stepsOf, type SimStep } from "../workflows.ts";

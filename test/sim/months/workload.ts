@@ -3,8 +3,8 @@ import { Readable } from "node:stream";
 
 import { recordKindOf } from "../../../src/core/record/kind.ts";
 import { votersOf } from "../../../src/core/record/record.ts";
-import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
 import { defaultEvents } from "../../../src/core/spec/notify-rule.ts";
+import { scheduleDefaults } from "../../../src/core/spec/schedule-definition.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
 import { after, range } from "../../support/group-cluster.ts";
 import { hookSecret, hookTable, signed } from "../../support/hooks.ts";

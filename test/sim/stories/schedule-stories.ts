@@ -1,6 +1,6 @@
 import { namedId, valueIn } from "../../../src/core/named/named.ts";
-import type { ScheduleDefinition } from "../../../src/core/schedule/schedule.ts";
 import { defaultEvents } from "../../../src/core/spec/notify-rule.ts";
+import type { ScheduleDefinition } from "../../../src/core/spec/schedule-definition.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import type { Machine } from "../host/machine.ts";
 import { disputedZone } from "../host/sim-calendar.ts";

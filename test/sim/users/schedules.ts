@@ -4,7 +4,7 @@ import {
   overlapPolicies,
   type ScheduleDefinition,
   scheduleDefaults,
-} from "../../../src/core/schedule/schedule.ts";
+} from "../../../src/core/spec/schedule-definition.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import { beginning } from "../host/host-clock.ts";

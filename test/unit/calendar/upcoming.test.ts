@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 
 import { timetable } from "../../../src/calendar/calendar.ts";
 import { withSettings } from "../../../src/core/schedule/change.ts";
-import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
 import { previewOf, upcomingOf } from "../../../src/core/schedule/upcoming.ts";
+import { scheduleDefaults } from "../../../src/core/spec/schedule-definition.ts";
 
 const now = Date.parse("2027-01-04T10:07:00Z");
 const day = { withinMs: 86_400_000, stepMs: 900_000, limit: 50 };

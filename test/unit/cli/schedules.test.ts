@@ -7,7 +7,7 @@ import { lastRunOf } from "../../../src/cli/schedule/describe.ts";
 import { readPolicies } from "../../../src/cli/schedule/policy-flags.ts";
 import { explainSchedule } from "../../../src/cli/schedule/why.ts";
 import { importedCommand } from "../../../src/core/schedule/imported.ts";
-import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../src/core/spec/schedule-definition.ts";
 import { scheduleFindings } from "../../../src/present/health/cluster.ts";
 import { startVirtualCluster } from "../../support/virtual-cluster.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 
-import { type Backoff, backoffMs } from "../../../src/core/task/retry.ts";
+import { type Backoff, backoffMs } from "../../../src/core/backoff.ts";
 
 const delaysOf = (backoff: Backoff) => [0, 1, 2, 3, 4].map((waits) => backoffMs(backoff, waits));
 

@@ -7,10 +7,11 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 import { endOf } from "../../../src/contract/keeper/line-fields.ts";
-import { causeOf, outcomeCause, taskCauses } from "../../../src/core/causes.ts";
+import { taskCauses } from "../../../src/core/causes.ts";
 import { olderCause } from "../../../src/core/older-data/reason-sentences.ts";
 import { packOutcome } from "../../../src/core/pack/report.ts";
 import { noRetry } from "../../../src/core/spec/spec.ts";
+import { causeOf, outcomeCause } from "../../../src/core/task/cause-of.ts";
 import { growsMemory, outcomeOf } from "../../../src/core/task/retry.ts";
 import { statedReason } from "../../../src/core/task/state.ts";
 import { shownTask } from "../../support/shown.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import { parseSchedule } from "../../../src/contract/rest/schedule.ts";
-import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../src/core/spec/schedule-definition.ts";
 import { bodyOf, emptyForm, formOf, patchOf } from "../../../src/web/pages/schedules/form.ts";
 import { spansOf } from "../../../src/web/pages/schedules/timeline-layout.ts";
 

@@ -1,9 +1,9 @@
 import { Type, type Static } from "typebox";
 
 import { limits } from "../../../core/limits.ts";
-import { catchUpPolicies, overlapPolicies } from "../../../core/schedule/schedule.ts";
 import { troubleCauses } from "../../../core/schedule/trouble.ts";
 import { scheduleStates, type TemplateView } from "../../../core/schedule/view.ts";
+import { catchUpPolicies, overlapPolicies } from "../../../core/spec/schedule-definition.ts";
 import type { JsonSchema } from "../../openapi/json-schema.ts";
 import { notifySchema } from "../../schema/notify.ts";
 import { orNull } from "../../schema/or-null.ts";

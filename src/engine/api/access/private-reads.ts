@@ -3,14 +3,8 @@
 import { type Actor, viewpointOf } from "../../../core/access/owner.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import type { PoolTaskView, PoolView } from "../../../core/pool/view.ts";
-import {
-  isAdmin,
-  mayAccess,
-  privateEvent,
-  privateSchedule,
-  privateTask,
-} from "../../../core/rights/privacy.ts";
-import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { isAdmin, mayAccess, privateEvent, privateTask } from "../../../core/rights/privacy.ts";
+import { type ScheduleView, privateSchedule } from "../../../core/schedule/view.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { EventItem } from "../../../ports/control/events.ts";

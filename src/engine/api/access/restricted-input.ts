@@ -2,7 +2,6 @@
 
 import { sameData } from "../../../core/compare.ts";
 import { keeperDriverName } from "../../../core/driver/names.ts";
-import { uploadsOf } from "../../../core/group/plan.ts";
 import type { RetryOptions } from "../../../core/group/view.ts";
 import { hasPinnedPlan } from "../../../core/older-data/unpinned-run.ts";
 import {
@@ -15,6 +14,7 @@ import {
 } from "../../../core/rights/restriction.ts";
 import { driverWithin } from "../../../core/rights/rights.ts";
 import type { FileReference } from "../../../core/spec/file-reference.ts";
+import { uploadsOf } from "../../../core/spec/group-files.ts";
 import type { NotifyRule } from "../../../core/spec/notify-rule.ts";
 import type { TaskSpec } from "../../../core/spec/spec.ts";
 import type { QueuedSubmission, Submission } from "../../../core/spec/submission.ts";

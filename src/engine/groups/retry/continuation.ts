@@ -1,9 +1,9 @@
 import { undefinedIf } from "../../../core/errors.ts";
 import { pipelinesFeature } from "../../../core/features.ts";
-import { isGang } from "../../../core/gang/gang.ts";
 import { retryViews } from "../../../core/group/rounds.ts";
 import type { StepRetryView } from "../../../core/group/view.ts";
 import { type TaskRecord, withSpec } from "../../../core/record/record.ts";
+import { isGang } from "../../../core/spec/kinds.ts";
 import type { Progress } from "../../../core/spec/progress.ts";
 import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
 import type { InputsDeps } from "../inputs.ts";

@@ -4,11 +4,11 @@
 import { didYouMean } from "../../../core/did-you-mean.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { preciseRetriesFeature } from "../../../core/features.ts";
-import { isGang } from "../../../core/gang/gang.ts";
-import { isGroup, type Plan, type PlanStep } from "../../../core/group/plan.ts";
+import type { Plan, PlanStep } from "../../../core/group/plan.ts";
 import type { Redo, StepChange } from "../../../core/group/rounds.ts";
 import { limits } from "../../../core/limits.ts";
 import type { TaskRecord } from "../../../core/record/record.ts";
+import { isGroup, isGang } from "../../../core/spec/kinds.ts";
 import { type InnerPath, type Progress, stepCodes, wholeRun } from "../../../core/spec/progress.ts";
 import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
 import type { Replica } from "../../replica/replica.ts";

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../../core/errors.ts";
-import { isGroup } from "../../../core/group/plan.ts";
 import type { NodeId } from "../../../core/ids.ts";
+import { isGroup } from "../../../core/spec/kinds.ts";
 import { requireBlob } from "../availability.ts";
 import { type InputsDeps, inputsFromMember } from "../inputs.ts";
 import { indexOf, type StepOf, successfulRows } from "../member-rows.ts";

@@ -1,9 +1,9 @@
 import { orderIn } from "../../../core/cleanup/order.ts";
-import { isGroup } from "../../../core/group/plan.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import { type Digest, recordDigest } from "../../../core/reconcile/digest.ts";
 import { traitsOf } from "../../../core/record/kind.ts";
 import type { TaskRecord } from "../../../core/record/record.ts";
+import { isGroup } from "../../../core/spec/kinds.ts";
 import { type TaskTimes, timesOf } from "../../../core/stats/count-record.ts";
 import type { EndKind } from "../../../core/stats/view.ts";
 import type { SummaryBlock } from "../../../core/store/tables.ts";

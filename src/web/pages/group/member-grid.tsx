@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import type { GroupCounts, MemberView } from "../../../core/group/view.ts";
+import type { MemberView } from "../../../core/group/view.ts";
+import type { GroupCounts } from "../../../core/task/group-view.ts";
 import { statedReason, type TaskState } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { link, withQuery } from "../../api/urls.ts";

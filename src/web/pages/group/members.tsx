@@ -1,8 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
 
 import { BlanketError } from "../../../core/errors.ts";
-import type { GroupCounts, GroupView, MembersView } from "../../../core/group/view.ts";
+import type { MembersView } from "../../../core/group/view.ts";
 import { limits } from "../../../core/limits.ts";
+import type { GroupCounts, GroupView } from "../../../core/task/group-view.ts";
 import type { TaskState } from "../../../core/task/state.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";

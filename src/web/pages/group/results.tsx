@@ -2,7 +2,8 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 
 import { cellsIn, withColumns } from "../../../core/group/csv.ts";
 import { resultNames, sortedByCell } from "../../../core/group/results.ts";
-import type { GroupCounts, MemberView } from "../../../core/group/view.ts";
+import type { MemberView } from "../../../core/group/view.ts";
+import type { GroupCounts } from "../../../core/task/group-view.ts";
 import { countText } from "../../../present/count.ts";
 import { api } from "../../api/request.ts";
 import { useLoader } from "../../api/use-query.ts";

@@ -1,8 +1,8 @@
 import { useLocation } from "preact-iso";
 import { useState } from "preact/hooks";
 
-import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { isAlways } from "../../../core/spec/schedule-definition.ts";
 import { isSubmittedType } from "../../../core/spec/submitted-file.ts";
 import { counted } from "../../../present/count.ts";
 import { api } from "../../api/request.ts";

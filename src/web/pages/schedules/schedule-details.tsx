@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../core/duration.ts";
 import { shownLabels } from "../../../core/schedule/imported.ts";
-import { isAlways } from "../../../core/schedule/schedule.ts";
 import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
+import { isAlways } from "../../../core/spec/schedule-definition.ts";
 import { counted } from "../../../present/count.ts";
 import { privateText } from "../../../present/owners.ts";
 import {

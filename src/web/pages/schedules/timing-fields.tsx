@@ -1,6 +1,6 @@
-import { always, hasTicks } from "../../../core/schedule/schedule.ts";
 import type { PreviewView } from "../../../core/schedule/upcoming.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { always, hasTicks } from "../../../core/spec/schedule-definition.ts";
 import { api, messageOf } from "../../api/request.ts";
 import { type Check, useCheck } from "../../api/use-check.ts";
 import { fromInputTime, toInputTime } from "../../ui/input-time.ts";

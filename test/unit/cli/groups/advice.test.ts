@@ -10,9 +10,9 @@ import { stepShapeProblems } from "../../../../src/contract/task-type/step-schem
 import { formatOfPath, readItemFile } from "../../../../src/core/group/item-file.ts";
 import { readTable } from "../../../../src/core/group/item-table.ts";
 import { decodeItemText } from "../../../../src/core/group/item-text.ts";
-import type { GroupView } from "../../../../src/core/group/view.ts";
 import type { Why } from "../../../../src/core/placement/explanation.ts";
 import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
+import type { GroupView } from "../../../../src/core/task/group-view.ts";
 import { shownTask } from "../../../support/shown.ts";
 
 function warned(flags: GroupFlags, line: string, fields: object = {}): string {

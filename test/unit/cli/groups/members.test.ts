@@ -8,7 +8,8 @@ import { leavesOf, membersOf, type MemberSource } from "../../../../src/client/f
 import type { LogItem } from "../../../../src/client/log.ts";
 import type { TaskQuery } from "../../../../src/client/task-query.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
-import type { GroupView, StepView } from "../../../../src/core/group/view.ts";
+import type { StepView } from "../../../../src/core/group/view.ts";
+import type { GroupView } from "../../../../src/core/task/group-view.ts";
 import type { TaskView } from "../../../../src/core/task/task-view.ts";
 import { shownTask } from "../../../support/shown.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 
 import { misplacedUploads } from "../../../../src/cli/uploads/misplaced.ts";
-import type { GroupView } from "../../../../src/core/group/view.ts";
 import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
+import type { GroupView } from "../../../../src/core/task/group-view.ts";
 import { shownTask } from "../../../support/shown.ts";
 
 /** The flags that the warnings suggest. A path that ends in a slash is a directory. */

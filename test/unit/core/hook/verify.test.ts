@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 
 import { createNodeCipher } from "../../../../src/adapters/cipher-node/cipher-node.ts";
-import { schemes } from "../../../../src/core/hook/hook.ts";
 import { secretFault, verifyDelivery } from "../../../../src/core/hook/verify.ts";
+import { schemes } from "../../../../src/core/task-type/hook-table.ts";
 import { createSeededRandom } from "../../../doubles/seeded-random.ts";
 
 const signer = createNodeCipher({ random: createSeededRandom(1) }, () => []);

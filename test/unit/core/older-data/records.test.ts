@@ -10,7 +10,6 @@ import { recordIn } from "../../../../src/adapters/store-level/stored-record.ts"
 import { parseCrontab } from "../../../../src/calendar/crontab.ts";
 import { nameEntries } from "../../../../src/cli/crontab/name-entries.ts";
 import { namesOf } from "../../../../src/core/access/owner.ts";
-import { outcomeCause } from "../../../../src/core/causes.ts";
 import { valueIn } from "../../../../src/core/named/named.ts";
 import { olderCause } from "../../../../src/core/older-data/reason-sentences.ts";
 import { scheduleOwner } from "../../../../src/core/older-data/schedule-creator.ts";
@@ -21,6 +20,7 @@ import { withRightsOf } from "../../../../src/core/rights/rights.ts";
 import { importedCommand } from "../../../../src/core/schedule/imported.ts";
 import { toDefinitionView } from "../../../../src/core/schedule/view.ts";
 import { isOfBoot } from "../../../../src/core/store/journal.ts";
+import { outcomeCause } from "../../../../src/core/task/cause-of.ts";
 
 const prefixes = { task: "task!", journal: "jrnl!" } as const;
 

@@ -6,12 +6,13 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
-import { hasTags, missingTags, needsKey } from "../../../../src/core/placement/eligible.ts";
+import { hasTags, missingTags } from "../../../../src/core/placement/eligible.ts";
 import {
   comparePick,
   createReadyQueues,
   type WaitingTask,
 } from "../../../../src/core/placement/ready-queue.ts";
+import { needsKey } from "../../../../src/core/spec/needs.ts";
 
 const taskArbitrary: fc.Arbitrary<WaitingTask> = fc.record({
   id: fc.uuid().map((id) => id as TaskId),

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 
 import { loginOf } from "../../../../src/core/rights/rights.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { isolationFindings } from "../../../../src/present/health/isolation.ts";
 import { createFakeAccounts } from "../../../doubles/accounts.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";

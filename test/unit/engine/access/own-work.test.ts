@@ -1,7 +1,7 @@
 /** Goal: a person's files, sealed schedules and limits hold where they meet other features. */
 import { expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { startFileCluster } from "../../../support/file-cluster.ts";
 import { notify, ops } from "../../../support/notifying-cluster.ts";
 import { backUp, restore, resume } from "../backup/steps.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import { loginOf } from "../../../../src/core/rights/rights.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const as = (name, control) => control.asPerson(loginOf(name), control);

@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import { expect, test } from "vitest";
 
 import { verifyBackup } from "../../../../src/archive/backup-lines.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 import { backUp, restore, resume } from "./steps.ts";
 

@@ -4,7 +4,7 @@ import { expect } from "vitest";
 
 import { decodeBackup, encodeBackup, verifyBackup } from "../../../../src/archive/backup-lines.ts";
 import { parseBackupEntry } from "../../../../src/contract/rest/backup-entry.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
 type Cluster = Awaited<ReturnType<typeof startGroupCluster>>;

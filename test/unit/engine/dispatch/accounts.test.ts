@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { createFakeAccounts } from "../../../doubles/accounts.ts";
 import { createQueueDriver } from "../../../doubles/queue-driver.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 
 import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
 /** Goal: a detached task gets its caller's environment, which only its own attempts can read. */
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../../../src/core/spec/spec.ts";
 import type { EngineOptions } from "../../../../src/engine/base/ports.ts";
 import { callerVariables } from "../../../../src/engine/execution/caller-environment.ts";

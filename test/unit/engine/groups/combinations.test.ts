@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { after, mostAtOnce, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const release = `max_runs = 1

@@ -1,8 +1,9 @@
 // A plan says as whom each step runs, and a list of items names stored content by its hash.
+
 import { expect, test } from "vitest";
 
-import { itemsPath, planPath } from "../../../../src/core/group/plan.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { itemsPath, planPath } from "../../../../src/core/spec/group-files.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { createPlans } from "../../../../src/engine/groups/plans.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 

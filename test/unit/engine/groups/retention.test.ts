@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { after, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
 const day = 86_400_000;

@@ -4,8 +4,8 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { defaultEvents } from "../../../../src/core/spec/notify-rule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { mostAtOnce, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
 const hour = 3_600_000;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 

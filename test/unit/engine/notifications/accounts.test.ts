@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { range } from "../../../support/group-cluster.ts";
 import { notify, startNotifying } from "../../../support/notifying-cluster.ts";
 

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { webhookFormats } from "../../../../src/core/notify/channel.ts";
 import { webhookBody } from "../../../../src/core/notify/chat.ts";
 import { mailText, messageText } from "../../../../src/core/notify/formats.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import { ops } from "../../../support/notifying-cluster.ts";
 

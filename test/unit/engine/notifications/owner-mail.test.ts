@@ -6,7 +6,7 @@
  */
 import { expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 import { notify } from "../../../support/notifying-cluster.ts";
 

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
 import { namedId } from "../../../../src/core/named/named.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { sha256 } from "../../../../src/node/sha256.ts";
 import { scheduleFindings } from "../../../../src/present/health/cluster.ts";
 import { startGroupCluster, trio } from "../../../support/group-cluster.ts";

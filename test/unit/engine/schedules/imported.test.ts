@@ -1,8 +1,8 @@
 /** Goal: the driver crontab runs jobs as cron and anacron do. Method: engines in virtual time. */
 import { expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { defaultEvents } from "../../../../src/core/spec/notify-rule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { createCrontabDriver } from "../../../../src/engine/drivers/crontab-driver.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 

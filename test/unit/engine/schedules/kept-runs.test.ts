@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
 const flow = '[steps.a]\ncommand = "a"\neach = ["x", "y"]';

@@ -4,8 +4,8 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { defaultEvents } from "../../../../src/core/spec/notify-rule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
 const [second, minute, hour, day] = [1_000, 60_000, 3_600_000, 86_400_000];

@@ -5,7 +5,7 @@
 import { expect, it } from "vitest";
 
 import { parseImportedTaskBody } from "../../../../src/contract/rest/exported-task.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import type { ExportedTask } from "../../../../src/core/task/exported-task.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";

@@ -1,6 +1,6 @@
+import { backoffMs } from "../../../../core/backoff.ts";
 import { BlanketError, errorKinds } from "../../../../core/errors.ts";
 import type { LogSizes } from "../../../../core/log/order.ts";
-import { backoffMs } from "../../../../core/task/retry.ts";
 import { type Chunk, createLogBuffer, endOf, type Line } from "./buffer.ts";
 
 export interface LogRange {

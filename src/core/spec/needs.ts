@@ -1,0 +1,48 @@
+import type { Person } from "../access/owner.ts";
+import { type Requirements, userTags } from "../features.ts";
+import { type GpuOptions, pickGpuOptions } from "../resources/gpu-options.ts";
+import { inOrder, type Resources } from "../resources/resources.ts";
+
+/** The requirements that a worker must meet to run a task. */
+export type Needs = Pick<Requirements, "requires"> &
+  Person &
+  GpuOptions & {
+    readonly type: string;
+    readonly tags: readonly string[];
+    readonly resources?: Resources;
+    readonly preemptible?: boolean;
+    readonly driver?: string;
+    /** Set only with `driver`, which may be unable to pass the step's secrets. */
+    readonly step?: string;
+  };
+
+/** Takes them from a spec. */
+export function needsOf(spec: Needs): Needs {
+  const { type, tags, requires, resources, preemptible, driver, step, account, asTaskUser } = spec;
+  return {
+    type,
+    tags: userTags(tags),
+    ...(requires && { requires }),
+    ...(resources && { resources, ...pickGpuOptions(spec) }),
+    ...(preemptible && { preemptible }),
+    ...(driver !== undefined && { driver, ...(step !== undefined && { step }) }),
+    ...(account !== undefined && { account, ...(asTaskUser && { asTaskUser }) }),
+  };
+}
+
+/** Equal needs give equal keys. Tasks with the same key share a ready queue. */
+export function needsKey(needs: Needs): string {
+  return JSON.stringify([
+    needs.type,
+    needs.tags,
+    needs.requires,
+    needs.resources && inOrder(needs.resources),
+    needs.driver,
+    needs.step,
+    needs.gpuMemory,
+    needs.gpuModel,
+    needs.preemptible,
+    needs.account,
+    needs.asTaskUser,
+  ]);
+}
