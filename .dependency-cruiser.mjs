@@ -94,6 +94,52 @@ const adapters = {
   "types-toml": [],
 };
 
+/**
+ * Modules of `src/core/`, lowest first. A module may import only itself and earlier ones. "." is
+ * the files at the top of the folder.
+ */
+const coreModules = [
+  "limits",
+  ".",
+  "older-data",
+  "input",
+  "access",
+  "driver",
+  "resources",
+  "gpu",
+  "hours",
+  "plugin",
+  "stop",
+  "spec",
+  "register",
+  "record",
+  "allocation",
+  "membership",
+  "health",
+  "store",
+  "task-type",
+  "hook",
+  "task",
+  "log",
+  "output",
+  "events",
+  "pool",
+  "rights",
+  "schedule",
+  "group",
+  "pack",
+  "cleanup",
+  "named",
+  "notify",
+  "stats",
+  "placement",
+  "gang",
+  "stream",
+  "peer",
+  "reconcile",
+  "backup",
+];
+
 /** Modules of `src/engine/`, lowest first. A module may import only itself and earlier ones. */
 const engineModules = [
   "base",
@@ -178,6 +224,15 @@ const adapterRules = Object.entries(adapters).flatMap(([folder, packages]) => [
   },
 ]);
 
+const corePath = (name) => (name === "." ? "^src/core/[^/]+$" : `^src/core/${name}/`);
+
+const coreRules = coreModules.map((name, index) => ({
+  name: `core-${name === "." ? "top" : name}-imports-only-earlier-modules`,
+  severity: "error",
+  from: { path: corePath(name) },
+  to: { path: "^src/core/", pathNot: coreModules.slice(0, index + 1).map(corePath) },
+}));
+
 // The files at the top of `src/engine/` wire the modules together, so no module may import them.
 const engineRules = engineModules.map((folder, index) => ({
   name: `engine-${folder}-imports-only-earlier-modules`,
@@ -193,7 +248,14 @@ export default {
   forbidden: [
     ...layerRules,
     ...adapterRules,
+    ...coreRules,
     ...engineRules,
+    {
+      name: "core-module-without-a-row",
+      severity: "error",
+      from: { path: "^src/" },
+      to: { path: "^src/core/", pathNot: coreModules.map(corePath) },
+    },
     {
       name: "engine-module-without-a-row",
       severity: "error",

@@ -58,3 +58,29 @@ test.each(faults)(
   },
   60_000,
 );
+
+test("npm run layers enforces the order of the modules in core/", async () => {
+  const tree = growFaultTree();
+  onTestFinished(() => tree.remove());
+  tree.plant({
+    "src/core/spec/early.ts": "export type Early = 1;\n",
+    "src/core/task/late.ts": "export type Late = 1;\n",
+    "src/core/unlisted/any.ts": "export type Any = 1;\n",
+    "src/core/task/allowed.ts": importing("Early", "../spec/early.ts"),
+    "src/core/spec/fault.ts": importing("Late", "../task/late.ts"),
+    "src/core/fault.ts": importing("Early", "./spec/early.ts"),
+    "src/keeper/fault.ts": importing("Any", "../core/unlisted/any.ts"),
+  });
+  const { code, stdout } = await tree.run("npm", "run", "-s", "layers");
+  const rules = Array.from(stdout.matchAll(/error (\S+): /g), ([, rule = ""]) => rule);
+  expect(rules.toSorted()).toEqual([
+    "core-module-without-a-row",
+    "core-spec-imports-only-earlier-modules",
+    "core-top-imports-only-earlier-modules",
+  ]);
+  expect(code).not.toBe(0);
+}, 60_000);
+
+function importing(type: string, path: string): string {
+  return `import type { ${type} } from "${path}";\n\nexport type List = ${type}[];\n`;
+}
