@@ -62,6 +62,13 @@ export interface NodeCallbacks {
   dropExpiredKey(next: TaskRecord): Promise<void>;
 }
 
+/** Each wraps the network of the one before it. */
+function createGates(deps: Parameters<typeof createPeerGate>[0], callbacks: NodeCallbacks) {
+  const releaseGate = createReleaseGate(deps.ports);
+  const ports = { ...deps.ports, network: releaseGate.network };
+  return { releaseGate, peerGate: createPeerGate({ ...deps, ports }, callbacks.shutOut) };
+}
+
 export function createNodeServices(
   rawPorts: EnginePorts,
   options: EngineOptions,
@@ -75,15 +82,13 @@ export function createNodeServices(
   const { types } = typeVersions;
   const secrets = createSecrets({ ...rawPorts, types, named });
   const summaries = createSummaries({ ports: rawPorts, options, session });
-  const releaseGate = createReleaseGate(rawPorts);
-  const gatedPorts = { ...rawPorts, network: releaseGate.network };
-  const peerGate = createPeerGate({ ports: gatedPorts, options, session }, callbacks.shutOut);
+  const gates = createGates({ ports: rawPorts, options, session }, callbacks);
   const later = (): Later => ({ members, replica });
   const hours = createHoursServices(rawPorts, options, lifecycle, later);
   const { counting, watching } = hours.hoursMeter;
   const ports: EnginePorts = {
     ...rawPorts,
-    network: peerGate.network,
+    network: gates.peerGate.network,
     types: withMissingSecrets(types, secrets),
     store: gateWrites(counting(withSchemaWrites(summaries.store, session)), { session, options }),
   };
@@ -132,7 +137,6 @@ export function createNodeServices(
   const feed: Feed = createFeed({ self: options.nodeId, clock: ports.clock, isSyncing, members });
 
   followRecords({ ...local, votes: consensus.votes, feed });
-  const gates = { peerGate, releaseGate };
   return { ...local, ...cluster, ...consensus, ...gates, keyringSync, localMember, feed };
 }
 

@@ -84,7 +84,9 @@ export function withRoom<T extends Int32Array | Float64Array>(column: T, length:
 
 const dashes = [8, 13, 18, 23];
 /** Where the 32 digits are among the 36 characters of a UUID. */
-const digitPlaces = [...Array(36).keys()].filter((place) => !dashes.includes(place));
+const digitPlaces = Array.from({ length: 36 }, (_, place) => place).filter(
+  (place) => !dashes.includes(place),
+);
 const digitCodes = Array.from({ length: 16 }, (_, digit) => digit.toString(16).charCodeAt(0));
 const digitValues = Int8Array.from({ length: 128 }, (_, code) => digitCodes.indexOf(code));
 const dashCode = "-".charCodeAt(0);
@@ -107,7 +109,7 @@ function parse(id: string): boolean {
   return parsed.isUuid;
 }
 
-const codes = Array<number>(36).fill(dashCode);
+const codes = Array.from({ length: 36 }, () => dashCode);
 
 export function unpackId(packed: PackedId): TaskId {
   if (typeof packed === "string") return packed;

@@ -86,7 +86,7 @@ function emptyState(): State {
   return {
     ids: createIdTable(),
     digests: new Int32Array(0),
-    buckets: Array<Sum | undefined>(16 ** bucketDigits).fill(undefined),
+    buckets: Array.from<Sum | undefined>({ length: 16 ** bucketDigits }),
     root: { count: 0, high: 0, low: 0 },
   };
 }

@@ -197,7 +197,7 @@ export function mayFitOnCards(demand: Demand, room: Room): boolean {
 export function gpusFreeIn({ capacity, used, gpusFree }: Room): GpusFree {
   if (gpusFree !== undefined) return gpusFree;
   const idle = amountOf(capacity, "gpus") - amountOf(used, "gpus");
-  return Array<number>(Math.max(0, idle)).fill(wholeGpu);
+  return Array.from({ length: idle }, () => wholeGpu);
 }
 
 export function totalOf(capacity: Resources, name: string): number {
