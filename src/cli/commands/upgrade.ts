@@ -70,7 +70,7 @@ export class Upgrade extends Command {
   static override description = [
     "Restarts the node of each host with this version, while its tasks keep running. It goes on to the next host when the node is in sync, has run a test task and has stayed up for a while, so a cluster of three or more keeps working. The hosts must have been set up with `blanket add`.",
     "Without hosts, it shows a plan for the whole cluster of the node that you call, and asks. It exits with code 1 if a node remains on another build, except for a machine that sleeps and is off, which it skips.",
-    "It refuses a cluster in which a node older than 0.5.0 is running; see docs/install.md#from-a-release-before-050.",
+    "It refuses a cluster in which a running node is too old for this release; see docs/install.md#from-a-release-before-050.",
     "If the new version fails, the old one is put back and the command stops with exit code 1. See docs/install.md#upgrade.",
   ].join("\n\n");
   static override usage = "upgrade [--self] [[USER@]HOST…]";
