@@ -1,6 +1,4 @@
 /** Nodes before the release are refused while they run, and have two ways up (docs/install.md). */
-import { join } from "node:path";
-
 import { expect, onTestFinished, test } from "vitest";
 
 import { baselineRelease } from "../../src/core/features.ts";

@@ -1,4 +1,4 @@
-/** Three real nodes with four GPUs each and a small one. Later one dies, and returns as the release. */
+/** Three real nodes with four GPUs each and a small one. One dies, and returns as the release. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 

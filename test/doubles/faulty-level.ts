@@ -1,11 +1,6 @@
 import { MemoryLevel } from "memory-level";
 
-import type {
-  Database,
-  DatabaseIterator,
-  DatabaseIteratorOptions,
-  DatabaseOperation,
-} from "../../src/ports/database.ts";
+import type { Database, DatabaseIterator, DatabaseOperation } from "../../src/ports/database.ts";
 
 type Method = "open" | "close" | "get" | "getMany" | "batch" | "nextv";
 
@@ -100,7 +95,7 @@ export class FaultyLevel implements Database {
     if (batchFault !== undefined) throw batchFault;
   }
 
-  iterator(options: DatabaseIteratorOptions): DatabaseIterator {
+  iterator(options): DatabaseIterator {
     const iterator = this.#inner.iterator(options);
     return {
       async nextv(size) {

@@ -70,7 +70,7 @@ function ownUmask(): number {
   return umask;
 }
 
-/** Lets the command of an account set the umask itself, because `--cwd` sends no `callerVariable`. */
+/** Lets an account's command set the umask itself, because `--cwd` sends no `callerVariable`. */
 export async function withOwnUmask(client: Client, line: string): Promise<string> {
   const umask = ownUmask();
   if (umask === usualUmask || interpreterOf(line)) return line;

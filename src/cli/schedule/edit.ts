@@ -171,7 +171,7 @@ function taskChanges({ task }: ScheduleView, flags: Flags, command: string | und
   return { ...changes, type, environment: { DEFAULT_COMMAND: null, ...environment } };
 }
 
-/** If `toEditableTask` leaves an imported job's wrapper in place, a plain command would replace it. */
+/** If `toEditableTask` keeps an imported job's wrapper, a plain command would replace it. */
 function inWrapper({ environment }: ScheduleView["task"], command: string): string {
   const job = unwrapJob(environment["DEFAULT_COMMAND"]);
   if (job === undefined || startsWithWrapper(command)) return command;

@@ -23,7 +23,7 @@ export function checkExclude(patterns: readonly string[] = []): void {
   throw invalidFlag("--exclude", patterns.join(" "), advice);
 }
 
-/** Leaves out and names what the node did not: it sent stored outputs, or the patterns were long. */
+/** Leaves out and names what the node did not: it sent stored outputs, or got long patterns. */
 export function withoutExcluded(
   entries: AsyncIterable<TarEntry>,
   patterns: readonly string[] = [],

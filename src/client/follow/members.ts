@@ -44,7 +44,7 @@ export interface Leaf {
   readonly isRank?: true;
   /** Set for an item of a pack. */
   readonly item?: PackItem;
-  /** The log of an item, if it needs no request of its own. Rejects if a pack's items are unknown. */
+  /** An item's log, if it needs no request of its own. Rejects if a pack's items are unknown. */
   readonly output?: () => Promise<readonly Piece[]>;
 }
 

@@ -94,7 +94,7 @@ interface FieldRule {
    * `members`. An option for a `client` that attaches is only for single tasks.
    */
   readonly scope: "group" | "members" | "client";
-  /** The feature that a task with this option requires. Null if the previous release may ignore it. */
+  /** The feature that this option requires. Null if the previous release may ignore it. */
   readonly feature: string | null;
   /**
    * An absolute time. A manual retry drops it. It does not tell two submissions under one key

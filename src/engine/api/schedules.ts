@@ -206,7 +206,7 @@ function existing(
   throw new BlanketError("SCHEDULE_UNKNOWN", message, { name });
 }
 
-/** Repeating a command with `--keep-runs 100` must succeed, even if it was stored without the mark. */
+/** A repeated `--keep-runs 100` must succeed, even if it was stored without the mark. */
 function compared({ task, keepRunsChosen: _mark, ...rest }: Schedule["definition"]) {
   return toDefinitionView({ title: "", ...rest, task: { ...task, files: undated(task.files) } });
 }

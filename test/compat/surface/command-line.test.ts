@@ -129,6 +129,7 @@ const steps: readonly Step[] = [
   ["ls owners --since 1d --json", 0],
   ["submit DIR/own.toml --wait --json", 0],
   ["schedule show service --toml", 0],
+  ["web link --json", 0],
 ];
 
 const notRun = [

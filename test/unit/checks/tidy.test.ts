@@ -8,6 +8,7 @@ import { basename, dirname, join } from "node:path";
 import { expect, test } from "vitest";
 
 import { version } from "../../../src/core/version.ts";
+import { releaseCommits } from "../../compat/support/releases.ts";
 import { checkout } from "../../support/fault-tree.ts";
 
 const folders = [
@@ -70,6 +71,18 @@ test("pure layers give `new Date` a time", () => {
   const pure = files.filter((file) => /^src\/(?:core|contract|ports|engine)\//.test(file));
   expect(pure).toContain("src/core/rfc3339.ts");
   expect(linesWhere(pure, (line) => /\bnew Date\(\)/.test(line))).toEqual([]);
+});
+
+test("only old stored shapes and the keeper's adoption name a release before the baseline", () => {
+  const names = releaseCommits
+    .slice(0, -1)
+    .map((release) => release.version.replaceAll(".", "\\."));
+  const named = new RegExp(`(?<![\\d.])(?:${names.join("|")})`);
+  const isExempt = /^src\/(?:core\/older-data|keeper|adapters\/runner-keeper)\//;
+  const source = [...filesUnder("src"), ...filesUnder("clients/python/src")];
+  const found = linesWhere(source, (line) => named.test(line));
+  expect(found).not.toEqual([]);
+  expect(found.filter((place) => !isExempt.test(place))).toEqual([]);
 });
 
 test("code files have at most 400 lines", () => {

@@ -3,7 +3,7 @@
  *
  *     npm run fixtures -- [--releases DIRECTORY] [NAME…]
  *
- * DIRECTORY has a build of each release, named after its version. Without it, they are built from git.
+ * DIRECTORY has a build of each release, named after its version. By default, they are built.
  */
 import * as fs from "node:fs";
 import { join } from "node:path";
