@@ -157,7 +157,7 @@ const questions: readonly RpcRequest[] = [
   { kind: "tail", id: task.id },
   { kind: "type", name: "render" },
   { kind: "workers" },
-  { kind: "add-workers", tags: ["gpu"], count: 2, workerKind: "attached" },
+  { kind: "add-workers", tags: ["gpu"], count: 2, workerKind: "added" },
   { kind: "change-worker", id: "rabbit-1", change: "pause" },
   { kind: "checkpoint", id, attempt: 1, text: "frame 1200" },
   { kind: "cordon", isCordoned: true },

@@ -9,8 +9,7 @@ import { examine } from "../../../src/present/health/examine.ts";
 import { shownNode } from "../../support/shown.ts";
 
 const disk = { freeBytes: 50e9, totalBytes: 100e9 };
-const node = (name: string, more = {}) =>
-  shownNode({ id: name, name, disk, rttMs: 1, features: ["sleeps"], ...more });
+const node = (name: string, more = {}) => shownNode({ id: name, name, disk, rttMs: 1, ...more });
 const rabbit = node("rabbit", { rttMs: null });
 const desk = node("desk", { sleeps: true });
 const saying = (pattern: RegExp) => ({ text: expect.stringMatching(pattern) });

@@ -102,7 +102,8 @@ test("a HELD member is given up, and then retried through its group", () => {
 });
 
 test("the cancel of a group that is still open is pending", () => {
-  const group = { kind: "array", total: 1, running: 1 } as GroupView;
+  const status = { stopping: "cancelled", obstacle: "vm is unreachable" };
+  const group = { kind: "array", total: 1, running: 1, status } as GroupView;
   const task = shownTask({
     group,
     state: "RUNNING",

@@ -178,7 +178,13 @@ describe("blanket ls", () => {
 
   test("wide lists have more columns", () => {
     const wide = { ...pipe, isWide: true };
-    const type = { name: "render", configFile: "/t/a.toml", versionHash: "", loadedTs: 0 };
+    const type = {
+      name: "render",
+      configFile: "/t/a.toml",
+      versionHash: "",
+      loadedTs: 0,
+      source: "file",
+    };
     const types = [{ ...type, nodes: { rabbit: "" }, valid: true, problems: [] }];
     const headings = [
       renderTasks([shownTask()], [], [], wide),
@@ -195,7 +201,13 @@ describe("blanket ls", () => {
   });
 
   test("types show what is wrong with them", () => {
-    const type = { configFile: "/t/a.toml", versionHash: "", loadedTs: 0, nodes: {} };
+    const type = {
+      configFile: "/t/a.toml",
+      versionHash: "",
+      loadedTs: 0,
+      source: "file",
+      nodes: {},
+    };
     const good = { ...type, name: "render", valid: true, problems: [], tags: ["gpu"], timeout: 90 };
     const bad = {
       ...type,
