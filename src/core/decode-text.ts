@@ -45,7 +45,7 @@ export function createChunkDecoder(forbiddenNul = /\0/): ChunkDecoder {
     } catch {
       const problem =
         decoder.encoding === "utf-8"
-          ? "is not valid UTF-8, and may be Latin-1 or Windows-1252: save it as UTF-8."
+          ? "is not valid UTF-8, and may be Latin-1, Windows-1252 or unmarked UTF-16: save it as UTF-8."
           : "is not valid UTF-16: save it as UTF-8.";
       return { text: "", problem };
     }
