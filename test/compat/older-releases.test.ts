@@ -61,6 +61,10 @@ test("0.4.0 is refused, and comes up node by node through the release", async ()
   expect(await statusOf(nodes[0])).toMatchObject({ peers: [] });
   expect(await call(nodes[0], "GET", "/node/otter")).toMatchObject({ isRefused: true });
   await expectRemedy(nodes[0], "otter", old);
+  const cli = (...words) => runCli(current, [...words, "--url", nodes[0].url]);
+  expect((await cli("ls", "nodes")).out).toMatch(/^otter +too-old /m);
+  await nodes[0].reaches(running[1].id, "HELD");
+  expect((await cli("why", running[1].id)).err).toContain("otter runs 0.4.0, which is too old");
   await nodes[0].kill("SIGTERM");
   await start(0, release);
 

@@ -1,3 +1,5 @@
+import type { Client } from "../../client/client.ts";
+import { tooOldFinding } from "../../present/health/builds.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -8,7 +10,7 @@ import { explainWait } from "../groups/explain.ts";
 import { renderWhy } from "../present/why.ts";
 import { findTaskOrSchedule } from "../schedule/find.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 export class Why extends Command {
   static override summary = "Explain why a task or a schedule is not running.";
@@ -33,14 +35,22 @@ export class Why extends Command {
     const client = connect(flags);
     const found = await findTaskOrSchedule(client, args.id);
     if (typeof found !== "string") {
+      if (found.state === "HELD") await sayRefusedNodes(client);
       const { explainSchedule } = await import("../schedule/why.ts");
       const why = explainSchedule(found, Date.now());
       return print(flags.json ? asJson(why) : `${[why.summary, ...why.details].join("\n")}\n`);
     }
     const why = await client.why(found);
+    if (why.task.state === "HELD") await sayRefusedNodes(client);
     const screen = { ...readScreen(process.env), now: Date.now() };
     if (flags.json) return print(asJson(why));
     const needsOthers = why.task.group || why.task.state === "BLOCKED";
     await print(needsOthers ? await explainWait(client, why, screen) : renderWhy(why, screen));
   }
+}
+
+/** Such a node counts as unreachable, but it is running, so the usual advice is wrong. */
+async function sayRefusedNodes(client: Client): Promise<void> {
+  const refused = (await client.nodes()).filter(({ isRefused }) => isRefused);
+  for (const node of refused) say(tooOldFinding(node).text);
 }

@@ -237,12 +237,17 @@ export function nodeNotes(nodes: readonly NodeView[]): readonly string[] {
   });
 }
 
+function membershipState(node: NodeView): string {
+  if (node.isRefused) return "too-old";
+  return isAsleep(node) ? sleepState(node) : node.state;
+}
+
 /** The membership state, plus any condition that keeps the node from accepting tasks. */
 export function nodeState(node: NodeView): string {
   const { state, temporary, cordoned, leaving, syncing, fences } = node;
   const fenced = state === "alive" && fences?.some((fence) => fence.state === "fenced") && "fenced";
   return [
-    isAsleep(node) ? sleepState(node) : state,
+    membershipState(node),
     state === "alive" && node.sleeps && "sleeps",
     isAsleep(node) && node.wakeOnLan?.pausedUntil && node.wakeOnLan.state,
     temporary && "temporary",

@@ -35,10 +35,12 @@ export function tooOldFindings(
 ): readonly Finding[] {
   const admitted = nodes.filter(({ state, isRefused }) => state === "alive" && !isRefused);
   const old = [...refused, ...admitted.filter(({ features }) => isTooOld(features))];
-  return old.map(({ name, version }) => {
-    const text = `${name} runs ${version}, which is too old to work with this release; ${upgradeRemedy}`;
-    return findingOn("node", name)("bad", "node", harmless(text));
-  });
+  return old.map(tooOldFinding);
+}
+
+export function tooOldFinding({ name, version }: RefusedNode): Finding {
+  const text = `${name} runs ${version}, which is too old to work with this release; ${upgradeRemedy}`;
+  return findingOn("node", name)("bad", "node", harmless(text));
 }
 
 const numeric = { numeric: true };

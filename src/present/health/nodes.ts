@@ -8,6 +8,7 @@ import { connectionText } from "../connection.ts";
 import { counted } from "../count.ts";
 import { isAsleep } from "../sleep.ts";
 import { age } from "../times.ts";
+import { tooOldFinding } from "./builds.ts";
 import { findingOn } from "./finding.ts";
 import { wakeFindings } from "./wake.ts";
 
@@ -59,6 +60,7 @@ function unappliedFindings({ name, unapplied }: NodeView): readonly Finding[] {
 function absenceOf(node: NodeView, observer: string, now: number): Finding | undefined {
   const { name, state } = node;
   const finding = findingOn("node", name);
+  if (node.isRefused) return tooOldFinding(node);
   if (node.rejectsSecret === true) {
     const text = `${name} is running, but rejects the cluster secret of ${observer}`;
     return finding("bad", "records", text);

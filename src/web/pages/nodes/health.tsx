@@ -43,6 +43,7 @@ export function HealthBadge({ node }: { readonly node: NodeView }) {
 
 function badgeOf(node: NodeView) {
   const severities = problemsOf(node, 0).map(({ severity }) => severity);
+  if (node.isRefused) return ["danger", "alert", "Too old"] as const;
   if (isAsleep(node)) {
     if (sleepState(node) === "waking") return ["active", "spinner", "Waking"] as const;
     return ["neutral", "moon", "Asleep"] as const;

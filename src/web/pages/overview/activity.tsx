@@ -77,6 +77,7 @@ export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
 function conditionOf(node: NodeView): readonly [Tone, string] {
   const { state, cordoned } = node;
   const slots = allSlots(node);
+  if (node.isRefused) return ["danger", "too old"];
   if (isAsleep(node)) return ["neutral", sleepState(node)];
   if (state === "left") return ["neutral", "stopped"];
   if (state === "dead") return ["danger", "unreachable"];
