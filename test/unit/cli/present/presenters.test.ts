@@ -176,16 +176,11 @@ describe("blanket ls", () => {
     expect(render("otter")).not.toContain("\u001B[31m");
   });
 
+  const type = { configFile: "/t/a.toml", versionHash: "", loadedTs: 0, source: "file", nodes: {} };
+
   test("wide lists have more columns", () => {
     const wide = { ...pipe, isWide: true };
-    const type = {
-      name: "render",
-      configFile: "/t/a.toml",
-      versionHash: "",
-      loadedTs: 0,
-      source: "file",
-    };
-    const types = [{ ...type, nodes: { rabbit: "" }, valid: true, problems: [] }];
+    const types = [{ ...type, name: "render", nodes: { rabbit: "" }, valid: true, problems: [] }];
     const headings = [
       renderTasks([shownTask()], [], [], wide),
       renderTypes(types, wide),
@@ -201,13 +196,6 @@ describe("blanket ls", () => {
   });
 
   test("types show what is wrong with them", () => {
-    const type = {
-      configFile: "/t/a.toml",
-      versionHash: "",
-      loadedTs: 0,
-      source: "file",
-      nodes: {},
-    };
     const good = { ...type, name: "render", valid: true, problems: [], tags: ["gpu"], timeout: 90 };
     const bad = {
       ...type,
