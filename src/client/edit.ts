@@ -6,11 +6,14 @@ import { precondition } from "./api/endpoint.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
 import { perhapsTaken } from "./failures.ts";
 import type { Http } from "./http.ts";
-import type { WithScalars } from "./submit.ts";
+import { bodyOf } from "./submit.ts";
+import type { TaskSecrets } from "./task-secrets.ts";
 
 /** The request body of an edit (`EditBody` in the contract). null clears a field. */
 export interface TaskChanges extends UserFieldsEditBody {
   readonly environment?: Readonly<Record<string, unknown>>;
+  /** Secrets to add or replace. */
+  readonly secrets?: TaskSecrets;
   readonly tags?: readonly string[];
   /** Uploads to add. They replace any file or tree with the same path. */
   readonly uploads?: readonly Upload[];
@@ -30,7 +33,7 @@ export function editTask(
   { revision }: EditOptions,
 ): Promise<TaskView> {
   const options = { headers: precondition(revision), ...timeoutFor(changes) };
-  return apiOf(http)("PATCH /task/:id", { id }, changes as WithScalars<TaskChanges>, options);
+  return apiOf(http)("PATCH /task/:id", { id }, bodyOf(changes), options);
 }
 
 /** The request body of a retry with changes. */
@@ -52,7 +55,7 @@ export interface Retried {
 }
 
 export async function retryWith(http: Http, id: string, changes: RetryChanges): Promise<Retried> {
-  const body = changes as WithScalars<RetryChanges>;
+  const body = bodyOf(changes);
   try {
     return await apiOf(http)("POST /task/:id/retry", { id }, body, noTimeout);
   } catch (error) {

@@ -10,6 +10,7 @@ import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf } from "./api/call.ts";
 import type { Http } from "./http.ts";
 import { type TaskQuery } from "./task-query.ts";
+import { type TaskSecrets, withSecretValues } from "./task-secrets.ts";
 
 /** A duration in seconds or as a string such as `10m`, or a time in RFC 3339 or unix seconds. */
 type Amount = string | number;
@@ -17,6 +18,7 @@ type Amount = string | number;
 /** The task of each run. Upload its files first, and list them in `uploads`. */
 export type ScheduleTask = Pick<TemplateView, "type"> &
   Partial<Omit<TemplateView, "timeout" | "killGrace" | "resources" | "gpuMemory" | "gpuModel">> & {
+    readonly secrets?: TaskSecrets;
     readonly timeout?: Amount;
     readonly killGrace?: Amount;
     readonly gpuMemory?: Amount;
@@ -94,8 +96,15 @@ export function scheduleRequests(http: Http): ScheduleRequests {
     schedules: (filter = {}) => api("GET /schedule/", filter),
     schedule: (name) => api("GET /schedule/:name", { name }),
     setSchedule: (name, schedule, { replace } = {}) =>
-      api("PUT /schedule/:name", { name, replace }, schedule),
-    editSchedule: (name, edit) => api("PATCH /schedule/:name", { name }, edit),
+      api(
+        "PUT /schedule/:name",
+        { name, replace },
+        { ...schedule, task: withSecretValues(schedule.task) },
+      ),
+    editSchedule(name, { task, ...edit }) {
+      const body = { ...edit, ...(task !== undefined && { task: task && withSecretValues(task) }) };
+      return api("PATCH /schedule/:name", { name }, body);
+    },
     removeSchedule: (name) => api("DELETE /schedule/:name", { name }),
     runSchedule: (name) => api("POST /schedule/:name/run", { name }),
     backfillSchedule: (name, { dryRun, ...range }) =>

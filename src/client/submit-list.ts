@@ -10,7 +10,7 @@ import {
   type NewTask,
   type SubmittedTask,
   withKey,
-  type WithScalars,
+  bodyOf,
 } from "./submit.ts";
 
 export type ListOutcome =
@@ -31,7 +31,7 @@ export async function submitTasks(
   const tasks = given.map((task) => withKey(task, http));
   // The node writes a chain of dependent tasks one by one, and is silent until the last.
   const timeout = tasks.some((task) => referencesOf(task).length > 0) ? noTimeout : {};
-  const request = requestOf("POST /task/", {}, tasks as readonly WithScalars<NewTask>[], timeout);
+  const request = requestOf("POST /task/", {}, tasks.map(bodyOf), timeout);
   const { text } = await sendKeyed(http, request, tasks);
   const answers = parseJson(http.url, text);
   if (!Array.isArray(answers)) throw notBlanket(http.url);

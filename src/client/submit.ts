@@ -7,6 +7,7 @@ import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { policies, withRetries as withPolicy } from "./retry.ts";
+import { type TaskSecrets, withSecretValues } from "./task-secrets.ts";
 
 /** The request body of a submission (`SubmitBody` in the contract). */
 export interface NewTask extends UserFieldsBody {
@@ -15,6 +16,8 @@ export interface NewTask extends UserFieldsBody {
   readonly environment?: Readonly<Record<string, unknown>>;
   /** The variables of the caller's shell, which are stored encrypted. It needs `cwd`. */
   readonly sealedEnvironment?: Readonly<Record<string, string>>;
+  /** Variables that are stored only encrypted, and masked in the task's logs. */
+  readonly secrets?: TaskSecrets;
   readonly tags?: readonly string[];
   /** Idempotency key: makes the submission safe to retry. */
   readonly key?: string;
@@ -33,7 +36,13 @@ export interface NewTask extends UserFieldsBody {
 type Value = string | number | boolean;
 
 /** Callers may pass variables of any type, because the node checks them. */
-export type WithScalars<T> = T & { readonly environment?: Readonly<Record<string, Value | null>> };
+type WithScalars<T> = T & { readonly environment?: Readonly<Record<string, Value | null>> };
+
+/** The request body of a submission or an edit. @throws FIELD_INVALID if a secret is not set */
+export function bodyOf<T extends Pick<NewTask, "environment" | "secrets">>(fields: T) {
+  const body = withSecretValues(fields);
+  return body as WithScalars<typeof body>;
+}
 
 /** Makes a task a group with one member for each item. Set exactly one source of items. */
 export interface NewArray extends ArrayLimits {
@@ -69,7 +78,7 @@ export async function submitTask(
   signal?: AbortSignal,
 ): Promise<SubmittedTask> {
   const task = withKey(given, http);
-  const request = requestOf("POST /task/", {}, task as WithScalars<NewTask>, timeoutFor(task));
+  const request = requestOf("POST /task/", {}, bodyOf(task), timeoutFor(task));
   return readAnswer(http.url, await sendKeyed(http, { ...request, signal }, [task]));
 }
 

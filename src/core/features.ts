@@ -70,6 +70,9 @@ export const streamsFeature = "streams";
 /** Tasks and schedules whose type is a submitted file. */
 export const submittedFilesFeature = "submitted-files";
 
+/** Tasks and schedules with secrets of their submitter. */
+export const taskSecretsFeature = "task-secrets";
+
 /** Tasks that keep the limit of `timeout_max`, and pass it to their members and cleanups. */
 export const timeoutMaxFeature = "timeout-max";
 
@@ -155,7 +158,7 @@ export const baselineFeatures: readonly string[] = [
 ];
 
 /** Append new features here. A name that was released must keep its meaning. */
-export const supportedFeatures: readonly string[] = [...baselineFeatures];
+export const supportedFeatures: readonly string[] = [...baselineFeatures, taskSecretsFeature];
 
 /** Whether a node that announces these features is older than the baseline release. */
 export function isTooOld(announced: readonly string[] | undefined): boolean {

@@ -17,6 +17,7 @@ import { createUnsealHook } from "./execution/caller-environment.ts";
 import { createLogLimits } from "./execution/log-limits.ts";
 import { keepDirectoriesPrivate } from "./execution/private-directories.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
+import { createSecretsHook } from "./execution/task-secrets.ts";
 import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
 import { createReaderSearch } from "./groups/output-readers.ts";
 import { createPlans } from "./groups/plans.ts";
@@ -123,6 +124,7 @@ function createDispatchServices(
   const absentDirectories = createAbsentDirectories(node, () => picker.reconsiderHeld());
   node.startHooks.add(createPersonHook(node));
   node.startHooks.add(createUnsealHook({ ...node, absentDirectories }));
+  node.startHooks.add(createSecretsHook(node));
   const fairShare = createFairShare(node);
   const execution = {
     ...node,

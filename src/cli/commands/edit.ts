@@ -13,7 +13,7 @@ import { readEnvFiles } from "../flags/env-file.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readList, usage } from "../flags/read-flag.ts";
-import { envFileFlag, gitignoreFlag, readVariables } from "../flags/task-flags.ts";
+import { envFileFlag, gitignoreFlag, readVariables, readSecretFlag } from "../flags/task-flags.ts";
 import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
@@ -29,7 +29,12 @@ export const editFlags = {
     summary: "Set an environment variable, as in `submit`; repeatable. Other variables are kept.",
   },
   ...envFileFlag,
-  unset: { kind: "texts", value: "NAME", summary: "Remove an environment variable; repeatable." },
+  secret: {
+    kind: "texts",
+    value: "NAME",
+    summary: "Add or replace a secret, with the value from your environment; repeatable.",
+  },
+  unset: { kind: "texts", value: "NAME", summary: "Remove a variable or a secret; repeatable." },
   tags: {
     kind: "texts",
     value: "TAGS",
@@ -108,6 +113,7 @@ export function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
   };
   return {
     ...(Object.keys(environment).length === 0 ? {} : { environment }),
+    ...readSecretFlag(flags.secret),
     ...(tags === undefined ? {} : { tags: readList(tags) }),
     ...options,
     ...(Object.keys(labels).length === 0 ? {} : { labels }),

@@ -1,4 +1,5 @@
 import type { NewTask } from "../../client/submit.ts";
+import { readSecrets } from "../../client/task-secrets.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { readEnvFiles } from "./env-file.ts";
@@ -32,6 +33,12 @@ export const newTaskFlags = {
       "Set an environment variable; repeatable. A bare NAME copies the value from your environment. A JSON object sets several variables.",
   },
   ...envFileFlag,
+  secret: {
+    kind: "texts",
+    value: "NAME",
+    summary:
+      "Pass this variable of your environment as a secret, which is stored encrypted and masked in logs; repeatable.",
+  },
   file: {
     kind: "texts",
     char: "f",
@@ -56,10 +63,19 @@ export function readNewTask(
   const { env = [], key, tags } = flags;
   return {
     environment: { ...readEnvFiles(flags["env-file"]), ...readVariables(env, process.env) },
+    ...readSecretFlag(flags.secret),
     ...(key === undefined ? {} : { key }),
     ...(tags === undefined ? {} : { tags: readList(tags) }),
     ...readUserFields(flags, Date.now()),
   };
+}
+
+/** @throws COMMAND_INVALID */
+export function readSecretFlag(names: readonly string[] | undefined): Pick<NewTask, "secrets"> {
+  if (names === undefined) return {};
+  const refuse = (problem: string) =>
+    new BlanketError("COMMAND_INVALID", `--secret: ${problem}`, { flag: "--secret" });
+  return { secrets: readSecrets(names, process.env, refuse) };
 }
 
 /**

@@ -270,6 +270,7 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(pairs.length === 0 ? [] : [["labels", harmless(pairs.join(", "))] as const]),
     ...(cwd ? [["runs in", harmless(cwd)] as const] : []),
     ...(task.hasSealedEnvironment ? [["environment", "the submitter's, sealed"] as const] : []),
+    ...(task.secretNames ? [["secrets", harmless(task.secretNames.join(", "))] as const] : []),
     ...(stdin ? [["stdin", harmless(stdin)] as const] : []),
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),

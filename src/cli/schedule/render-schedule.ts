@@ -75,6 +75,7 @@ function taskRows(task: TemplateView): readonly Row[] {
     cronInput,
     cronUser,
     hasSealedEnvironment,
+    secretNames = [],
     ...others
   } = rest;
   const { DEFAULT_COMMAND: command, ...variables } = environment;
@@ -91,6 +92,7 @@ function taskRows(task: TemplateView): readonly Row[] {
     ["labels", pairs(shownLabels(labels)).join(", ")],
     ["runs in", cwd ?? (cron && "the home directory")],
     ["environment", hasSealedEnvironment && "the owner's, sealed"],
+    ["secrets", secretNames.join(", ")],
     ["input", cronInput],
     ["user", cronUser],
     ["timeout", timeout !== undefined && (timeout === 0 ? "none" : seconds(timeout))],

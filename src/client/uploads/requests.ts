@@ -19,13 +19,7 @@ import {
   type ScheduleEdit,
   scheduleRequests,
 } from "../schedules.ts";
-import {
-  type NewTask,
-  type SubmittedTask,
-  type WithScalars,
-  withKey,
-  submitTask,
-} from "../submit.ts";
+import { type NewTask, type SubmittedTask, withKey, submitTask, bodyOf } from "../submit.ts";
 import type { UploadOptions, Send, SendOptions } from "./send-uploads.ts";
 import { type Files, withFiles, mergeUploads } from "./with-uploads.ts";
 
@@ -111,7 +105,7 @@ export function uploadRequests(run: LongCall): UploadRequests {
     },
     previewSubmission: (given, files = [], options) =>
       upload({ ...options, files }, ({ http, uploads }) => {
-        const task = adding(given, uploads) as WithScalars<NewTask>;
+        const task = bodyOf(adding(given, uploads));
         return apiOf(http)("POST /submission/preview", {}, task, timeoutFor(task));
       }),
     editTask: (id, changes, options = {}) =>

@@ -75,6 +75,7 @@ const taskWriters: Writers<TemplateView> = {
   cronInput: null,
   cronUser: null,
   hasSealedEnvironment: null,
+  secretNames: null,
 };
 
 interface Written {

@@ -39,6 +39,7 @@ export const fileReference = Type.Object({
   isList: Type.Optional(Type.Literal(true)),
   slice: Type.Optional(Type.Immutable(Type.Tuple([count, count]))),
   isEnvironment: Type.Optional(Type.Literal(true)),
+  secret: Type.Optional(text),
   directory: Type.Optional(Type.Object({ path: text, node: nodeId, id: text })),
   author: Type.Optional(
     Type.Object({

@@ -6,6 +6,7 @@ import { lazyValidator } from "../schema/compiled-once.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
 import { groupFieldNames } from "./group-fields.ts";
+import { parseTaskSecrets } from "./task-secrets.ts";
 import { parseUserFieldChanges } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
 
@@ -24,10 +25,12 @@ const shape = lazyValidator(EditBody);
 export function parseEdit(given: unknown): ParsedEdit {
   const body = relaxChoices(EditBody, given);
   const environment = environmentOf(body);
+  const secrets = parseTaskSecrets(body);
   if (!shape().Check(body)) throw shapeError(body);
   const { tags, files } = body;
   return {
     ...(environment === undefined ? {} : { environment }),
+    ...secrets,
     ...(tags === undefined ? {} : { tags: parseTags(tags) }),
     ...parseUserFieldChanges(body),
     ...(files === undefined ? {} : { removedFiles: Object.keys(files) }),

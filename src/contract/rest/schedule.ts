@@ -18,7 +18,7 @@ import {
 import { choiceMark } from "../../core/schedule/kept-runs.ts";
 import type { PreviewRequest, UpcomingRequest } from "../../core/schedule/upcoming.ts";
 import type { DefinitionView } from "../../core/schedule/view.ts";
-import type { FileAuthor } from "../../core/spec/file-reference.ts";
+import { type FileAuthor, type FileReference } from "../../core/spec/file-reference.ts";
 import {
   hasTicks,
   isAlways,
@@ -39,7 +39,7 @@ import { describeValidationError } from "./validation-error.ts";
 /** The parsed body of `PUT /schedule/:name`. The task's uploads are resolved separately. */
 export interface ParsedSchedule {
   readonly definition: Omit<ScheduleDefinition, "task">;
-  readonly task: Omit<TaskTemplate, "files"> & Pick<Submission, "sealedEnvironment">;
+  readonly task: Omit<TaskTemplate, "files"> & Pick<Submission, "sealedEnvironment" | "secrets">;
   readonly paused?: boolean;
 }
 
@@ -232,13 +232,36 @@ export function patchSchedule(before: DefinitionView, patch: Fields): Fields {
 
 const addHere = "use `blanket schedule add --replace --here`";
 
-/** Takes the mark of a sealed environment out of a patched schedule. @throws FIELD_INVALID */
-export function splitSealed(body: Fields): { readonly isSealed: boolean; readonly rest: Fields } {
-  if (!isTable(body["task"])) return { isSealed: false, rest: body };
-  const { hasSealedEnvironment, ...task } = body["task"];
+/**
+ * Takes the marks of sealed variables out of a patched schedule. Returns those of the `files` from
+ * before the `patch` that it keeps.
+ * @throws FIELD_INVALID
+ */
+export function splitSealed(
+  body: Fields,
+  patch: Fields,
+  files: readonly FileReference[],
+): { readonly sealed: readonly FileReference[]; readonly rest: Fields } {
+  if (!isTable(body["task"])) return { sealed: [], rest: body };
+  const { hasSealedEnvironment, secretNames, ...task } = body["task"];
   if (Object.hasOwn(task, "sealedEnvironment"))
     throw invalid("task.sealedEnvironment", `an edit cannot seal an environment; ${addHere}.`);
-  return { isSealed: Boolean(hasSealedEnvironment), rest: { ...body, task } };
+  const names: readonly unknown[] = Array.isArray(secretNames) ? secretNames : [];
+  if (names.some((name) => !files.some(({ secret }) => secret === name))) throw secretsNotCopied();
+  const variables = isTable(patch["task"]) ? patch["task"]["environment"] : undefined;
+  const isUnset = (name: string) => isTable(variables) && variables[name] === null;
+  const sealed = files.filter(({ isEnvironment, secret }) =>
+    secret === undefined
+      ? isEnvironment && hasSealedEnvironment
+      : names.includes(secret) && !isUnset(secret),
+  );
+  return { sealed, rest: { ...body, task } };
+}
+
+function secretsNotCopied() {
+  const message =
+    "secrets cannot be copied; pass their values again, with `blanket schedule add --secret NAME` or in task.secrets.";
+  return invalid("task.secretNames", message);
 }
 
 function parseTemplate(task: Fields): ParsedSchedule["task"] {
@@ -248,6 +271,7 @@ function parseTemplate(task: Fields): ParsedSchedule["task"] {
       "task.hasSealedEnvironment",
       `a sealed environment cannot be copied; ${addHere}.`,
     );
+  if (Object.hasOwn(task, "secretNames")) throw secretsNotCopied();
   const { key, notBefore, expires, after, array, ...template } = parseSubmission(task);
   if (after !== undefined || array !== undefined) {
     const [field, what] =

@@ -13,6 +13,7 @@ import { SubmitBody } from "../routes/submit.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
 import { parseArray, parseDependencies } from "./group-fields.ts";
+import { parseTaskSecrets } from "./task-secrets.ts";
 import { parseUserFields } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
 
@@ -33,6 +34,7 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
   const { array, others } = splitArray(body);
   const given = relaxChoices(SubmitBody, others);
   const environment = environmentOf(given);
+  const secrets = parseTaskSecrets(given);
   if (!shape.Check(given)) throw shapeError(given);
   const { type } = given;
   checkType(type);
@@ -52,6 +54,7 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
   return {
     type,
     environment,
+    ...secrets,
     tags: parseTags(given.tags),
     ...(key === undefined ? {} : { key }),
     ...fields,

@@ -28,6 +28,12 @@ export const EditBody = Type.Object(
         description: "Variables to set. null removes a variable; omitted variables are unchanged.",
       }),
     ),
+    secrets: Type.Optional(
+      Type.Record(Type.String(), Type.String(), {
+        description:
+          "Secrets to add or replace. To remove one, set its name to null in `environment`.",
+      }),
+    ),
     tags: Type.Optional(
       Type.Union([Type.Array(Type.String()), Type.String()], {
         description:

@@ -31,6 +31,12 @@ export const SubmitBody = Type.Object(
           "The environment of the caller's shell. It is stored encrypted, never returned, and not compared for a `key`. It needs `cwd`, and only nodes that have that directory take the task, which has no default timeout. Its variable `BLANKET_CALLER` passes on a umask and soft limits, as in `uid=1000 umask=027 stack=unlimited`.",
       }),
     ),
+    secrets: Type.Optional(
+      Type.Record(Type.String(), Type.String(), {
+        description:
+          "Variables that are stored only encrypted, never returned, and masked in the task's logs. For a `key`, only their names are compared.",
+      }),
+    ),
     tags: Type.Optional(
       Type.Union([Type.Array(Type.String()), Type.String()], {
         description:

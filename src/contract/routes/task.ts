@@ -193,6 +193,9 @@ export const Task = Type.Object(
     hasSealedEnvironment: Type.Optional(
       Type.Literal(true, { description: "Set if it was submitted with a `sealedEnvironment`." }),
     ),
+    secretNames: Type.Optional(
+      Type.Array(Type.String(), { description: "The names of the `secrets` that it was given." }),
+    ),
     timeoutMax: Type.Optional(
       Type.Number({
         description:

@@ -51,6 +51,7 @@ const checkContext = Type.Object({
   deferred: Type.Optional(texts),
   step: Type.Optional(text),
   isSealed: Type.Optional(Type.Boolean()),
+  secrets: Type.Optional(texts),
   runsAs: Type.Optional(text),
   within: Type.Optional(texts),
   retry: Type.Optional(retryPolicy),

@@ -3,11 +3,16 @@ import {
   accountsFeature,
   submittedFilesFeature,
   sealedRunsFeature,
+  taskSecretsFeature,
 } from "../features.ts";
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
 import { noType } from "../record/kind.ts";
 import type { TaskRecord } from "../record/record.ts";
-import { type FileReference, sealedEnvironmentOf } from "../spec/file-reference.ts";
+import {
+  type FileReference,
+  sealedEnvironmentOf,
+  secretUploadsOf,
+} from "../spec/file-reference.ts";
 import { isAlways } from "../spec/schedule-definition.ts";
 import { type NamedHeader, noRetry, type TaskSpec, withRequirements } from "../spec/spec.ts";
 import { isSubmittedType } from "../spec/submitted-file.ts";
@@ -82,6 +87,7 @@ export function featuresOfNamed(named: NamedHeader): readonly string[] {
     ...featuresOfKind(named),
     ...(isSubmittedType(type) ? [submittedFilesFeature] : []),
     ...(sealedEnvironmentOf({ files }) ? [sealedRunsFeature] : []),
+    ...(secretUploadsOf({ files }).length > 0 ? [taskSecretsFeature] : []),
   ];
 }
 

@@ -1,11 +1,13 @@
 import { keeperDriverName } from "../driver/names.ts";
 import { amountOf } from "../resources/resources.ts";
-import type { Needs } from "../spec/needs.ts";
+import { type Needs, hasOwnSecrets } from "../spec/needs.ts";
 import { isSubmittedType } from "../spec/submitted-file.ts";
 
-/** Undefined if any worker will do. An external worker runs no person's task, and no file. */
-export function wantedDriver({ type, driver, account }: Needs): string | undefined {
-  return driver ?? (account === undefined && !isSubmittedType(type) ? undefined : keeperDriverName);
+/** Undefined if any worker will do. An external worker runs no person's task, no file, and gets no secret. */
+export function wantedDriver(needs: Needs): string | undefined {
+  const { type, driver, account } = needs;
+  const needsNode = account !== undefined || isSubmittedType(type) || hasOwnSecrets(needs);
+  return driver ?? (needsNode ? keeperDriverName : undefined);
 }
 
 /** Keeps the order of `needed`. */

@@ -102,6 +102,7 @@ function declaredIn({ environment = {} }: Pick<RuleKeys, "environment">): InputR
 /** The parts of a submission, an edit or a retried task that can change what runs. */
 export interface TaskInput extends UserFieldChanges {
   readonly environment?: object;
+  readonly secrets?: object;
   readonly files?: readonly { readonly path: string }[];
   readonly removedFiles?: readonly string[];
 }
@@ -117,8 +118,9 @@ export function assertTypeAllowed(types: readonly string[], type: string): void 
 
 /** @throws SCOPE_EXCEEDED */
 export function assertInputAllowed(rules: InputRules, input: TaskInput): void {
-  const { environment = {}, files = [], removedFiles = [] } = input;
-  const [undeclared] = undeclaredVariables(rules, Object.keys(environment));
+  const { environment, secrets, files = [], removedFiles = [] } = input;
+  const variables = Object.keys({ ...environment, ...secrets });
+  const [undeclared] = undeclaredVariables(rules, variables);
   if (undeclared !== undefined) {
     throw exceeded(`with this token, ${undeclared.message}`, { variable: undeclared.name });
   }
@@ -126,7 +128,7 @@ export function assertInputAllowed(rules: InputRules, input: TaskInput): void {
     if (check !== "free" && input[field as UserFieldName] !== undefined) check(rules, input, field);
   }
   const paths = [...files.map(({ path }) => path), ...removedFiles];
-  assertStepsKept(rules, Object.keys(environment), paths);
+  assertStepsKept(rules, variables, paths);
   assertPathsAllowed(rules, paths);
   assertNoneReserved(paths);
 }

@@ -33,7 +33,7 @@ export interface ChangeFacts {
 export interface ScheduleSettings {
   /** The plain variables are in the task, so that the checks of rights see it as changed. */
   readonly definition: ScheduleDefinition & {
-    readonly task: Pick<Submission, "sealedEnvironment">;
+    readonly task: Pick<Submission, "sealedEnvironment" | "secrets">;
   };
   readonly paused?: boolean;
   /** Used only for a new schedule. */

@@ -3,7 +3,12 @@ import { personOf } from "../access/person.ts";
 import { scheduleOwner } from "../older-data/schedule-creator.ts";
 import { type ResourcesView, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
-import { type ListedUpload, listedUploads, sealedEnvironmentOf } from "../spec/file-reference.ts";
+import {
+  type ListedUpload,
+  listedUploads,
+  sealedEnvironmentOf,
+  secretNamesField,
+} from "../spec/file-reference.ts";
 import { type NotifyView, toNotifyView } from "../spec/notify-rule.ts";
 import type { ScheduleDefinition, TaskTemplate } from "../spec/schedule-definition.ts";
 import { maskSecrets } from "../task-type/mask.ts";
@@ -27,6 +32,7 @@ export type TemplateView = Omit<
     /** In seconds. */
     readonly killGrace?: number;
     readonly hasSealedEnvironment?: true;
+    readonly secretNames?: readonly string[];
     readonly uploads?: readonly Omit<ListedUpload, "sizeBytes">[];
   };
 
@@ -156,6 +162,7 @@ export function toDefinitionView(definition: ScheduleDefinition): DefinitionView
       ...(notify && { notify: toNotifyView(notify) }),
       ...(resources && { resources: toResourcesView(resources) }),
       ...(sealedEnvironmentOf({ files }) && { hasSealedEnvironment: true }),
+      ...secretNamesField({ files }),
       ...(uploads.length === 0 ? {} : { uploads }),
     },
     overlap,

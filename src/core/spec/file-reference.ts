@@ -27,8 +27,10 @@ export type FileReference = {
   readonly isList?: true;
   /** Only the entries of the tar file between these two byte offsets are fetched and unpacked. */
   readonly slice?: Slice;
-  /** The task's sealed environment. It is in no view, and is never placed in a directory. */
+  /** Sealed variables. They are in no view, and are never placed in a directory. */
   readonly isEnvironment?: true;
+  /** With `isEnvironment`: the upload has only this secret, and not the caller's environment. */
+  readonly secret?: string;
   /** With `isEnvironment`: the caller's directory, if it is on a node's own disk. */
   readonly directory?: LocalDirectory;
   /** Set by a node on the text of a submitted file. It is in no view. */
@@ -68,10 +70,28 @@ export function undated(files: readonly FileReference[]): readonly FileReference
   return files.flatMap(({ modifiedAt: _time, ...file }) => (file.isTimes ? [] : file));
 }
 
-export function sealedEnvironmentOf(task: {
+interface WithFiles {
   readonly files: readonly FileReference[];
-}): FileReference | undefined {
-  return task.files.find(({ isEnvironment }) => isEnvironment);
+}
+
+/** The environment of `run --here --detach`. */
+export function sealedEnvironmentOf({ files }: WithFiles): FileReference | undefined {
+  return files.find(({ isEnvironment, secret }) => isEnvironment && secret === undefined);
+}
+
+/** Each secret has an upload of its own, so that an edit can replace it without reading others. */
+export function secretUploadsOf({ files }: WithFiles): readonly FileReference[] {
+  return files.filter(({ secret }) => secret !== undefined);
+}
+
+export function secretNamesOf({ files }: WithFiles): readonly string[] {
+  return files.flatMap(({ secret }) => secret ?? []);
+}
+
+/** The field of a view, which is absent without secrets. */
+export function secretNamesField(task: WithFiles): { readonly secretNames?: readonly string[] } {
+  const secretNames = secretNamesOf(task).toSorted();
+  return secretNames.length === 0 ? {} : { secretNames };
 }
 
 /** The content type that makes a multipart file executable. No tool guesses it from a file. */

@@ -50,7 +50,7 @@ export function isRunFile({ type, after, member }: TaskSpec, file: FileReference
   return !isGroupFile(file) && !((after ?? member) !== undefined && isInputFile(file));
 }
 
-/** A task's files, without its sealed environment and those that a group keeps for itself. */
+/** A task's files, without its sealed variables and those that a group keeps for itself. */
 export function uploadsOf(spec: TaskSpec): readonly ListedUpload[] {
   return listedUploads(
     spec.files.filter((file) => !file.isEnvironment && !(isGroup(spec) && isGroupFile(file))),

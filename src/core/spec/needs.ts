@@ -1,5 +1,5 @@
 import type { Person } from "../access/owner.ts";
-import { type Requirements, userTags } from "../features.ts";
+import { type Requirements, userTags, taskSecretsFeature } from "../features.ts";
 import { type GpuOptions, pickGpuOptions } from "../resources/gpu-options.ts";
 import { inOrder, type Resources } from "../resources/resources.ts";
 
@@ -28,6 +28,11 @@ export function needsOf(spec: Needs): Needs {
     ...(driver !== undefined && { driver, ...(step !== undefined && { step }) }),
     ...(account !== undefined && { account, ...(asTaskUser && { asTaskUser }) }),
   };
+}
+
+/** Whether the task has secrets of its submitter, as opposed to those of its type. */
+export function hasOwnSecrets({ requires }: Needs): boolean {
+  return requires?.includes(taskSecretsFeature) === true;
 }
 
 /** Equal needs give equal keys. Tasks with the same key share a ready queue. */

@@ -9,6 +9,7 @@ import {
   pipelinesFeature,
   privateFilesFeature,
   sealedFeature,
+  taskSecretsFeature,
 } from "../features.ts";
 import type { Hash, TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
@@ -70,6 +71,7 @@ export function featuresOfFiles(files: readonly FileReference[]): readonly strin
     ...(hasTimes(files) ? [fileTimesFeature] : []),
     ...(files.some(({ slice }) => slice) ? [pipelinesFeature] : []),
     ...(files.some(({ isEnvironment }) => isEnvironment) ? [sealedFeature] : []),
+    ...(files.some(({ secret }) => secret !== undefined) ? [taskSecretsFeature] : []),
   ];
 }
 

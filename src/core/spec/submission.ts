@@ -13,6 +13,8 @@ export interface Submission extends Partial<UserFields>, Requirements {
   readonly environment: Readonly<Record<string, string>>;
   /** The caller's own variables, in plain text. They must never be stored like this. */
   readonly sealedEnvironment?: Readonly<Record<string, string>>;
+  /** The caller's secrets, in plain text. Sealed uploads take their place before any check. */
+  readonly secrets?: Readonly<Record<string, string>>;
   readonly tags: readonly string[];
   readonly key?: string;
   /** Uploads, whose content is already stored. */
@@ -39,7 +41,7 @@ export type QueuedSubmission = Submission & {
 /** The part of a submission that is checked against its task type. */
 export type PlainSubmission = Omit<
   Submission,
-  "after" | "array" | "inherits" | "sealedEnvironment"
+  "after" | "array" | "inherits" | "sealedEnvironment" | "secrets"
 >;
 
 /** How a submission that is part of a group, or waits for other tasks, is checked. */
@@ -52,6 +54,8 @@ export interface CheckContext {
   readonly step?: string;
   /** It will get a sealed environment. */
   readonly isSealed?: boolean;
+  /** The names of the secrets that it will get from its run. */
+  readonly secrets?: readonly string[];
   /** The workflows that it is a step of, outermost first. */
   readonly within?: readonly string[];
   /** The policy of the step that runs this workflow, for the steps that have none. */

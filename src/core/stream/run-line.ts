@@ -21,7 +21,7 @@ export function runLine(spec: TaskSpec, typeTags: readonly string[] = []): strin
   const flags: readonly Flag[] = [
     ...tags.map((tag): Flag => ["--tags", tag]),
     ...Object.values(optionFlags(spec)).flat(),
-    ...files.map(({ path }): Flag => ["-f", path]),
+    ...files.map(({ path, secret }): Flag => (secret ? ["--secret", secret] : ["-f", path])),
     ...pairs("-e", variables),
   ];
   const words = flags.flatMap(([name, value]) => (value === undefined ? [] : [name, word(value)]));

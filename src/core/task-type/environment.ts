@@ -67,22 +67,62 @@ export function mergedEnvironment(type: TaskType, environment: Environment): Env
  * Returns every reason why a task of this type cannot run with this environment: missing required
  * variables, values of the wrong type, undeclared variables if the type is strict, undefined
  * variables in the command, and strings that are too long to execute. An empty result means that
- * the submission is valid.
+ * the submission is valid. `secrets` are the names of the task's own secrets.
  */
 export function checkSubmission(
   type: TaskType,
   environment: Environment,
+  secrets: readonly string[] = [],
 ): readonly EnvironmentProblem[] {
   const merged = mergedEnvironment(type, environment);
+  const isNoSecret = ({ name }: EnvironmentProblem) => !secrets.includes(name);
   const problems = [
-    ...missingRequired(type, environment),
+    ...secretsAsText(type.name, textVariables(type), secrets),
+    ...missingRequired(type, environment).filter(isNoSecret),
     ...wrongKinds(type, environment),
-    ...overriddenSecrets(type, environment),
+    ...overriddenSecrets(type, [...Object.keys(environment), ...secrets]),
     ...(type.isStrict ? undeclaredVariables(type, Object.keys(environment)) : []),
-    ...undefinedNames(type, merged),
+    ...undefinedNames(type, merged).filter(isNoSecret),
     ...tooLong(merged),
   ];
   return problems.length > 0 ? problems : commandTooLong(type, merged);
+}
+
+/** The variables whose values the node reads itself. */
+function textVariables({ command, cleanup, concurrency }: TaskType): readonly string[] {
+  return [
+    ...templateNames(command),
+    ...(cleanup ? templateNames(cleanup.command) : []),
+    ...(concurrency?.per === undefined ? [] : [concurrency.per]),
+  ];
+}
+
+/** Only a command's environment gets a secret. `used` are the variables that `subject` reads. */
+export function secretsAsText(
+  subject: string,
+  used: readonly string[],
+  secrets: readonly string[],
+): readonly EnvironmentProblem[] {
+  return secrets
+    .filter((name) => used.includes(name))
+    .map((name) =>
+      invalid(
+        name,
+        `${subject} uses the value of ${name} as text, as in {{.${name}}}, so it cannot be a secret: let the command read $${name} instead, or pass it with -e.`,
+      ),
+    );
+}
+
+/** The problems of secrets that a caller passes directly. A step takes what it accepts from its run. */
+export function checkPassedSecrets(
+  type: TaskType,
+  environment: Environment,
+  secrets: readonly string[],
+): readonly EnvironmentProblem[] {
+  const twice = secrets
+    .filter((name) => Object.hasOwn(environment, name))
+    .map((name) => invalid(name, `${name} is both a variable and a secret: remove one of them.`));
+  return [...twice, ...(type.isStrict ? undeclaredVariables(type, secrets) : [])];
 }
 
 function missingRequired(type: TaskType, environment: Environment): EnvironmentProblem[] {
@@ -109,9 +149,9 @@ function wrongKinds(type: TaskType, environment: Environment): EnvironmentProble
   });
 }
 
-function overriddenSecrets(type: TaskType, environment: Environment): EnvironmentProblem[] {
+function overriddenSecrets(type: TaskType, names: readonly string[]): EnvironmentProblem[] {
   return type.secrets
-    .filter((name) => Object.hasOwn(environment, name))
+    .filter((name) => names.includes(name))
     .map((name) => invalid(name, `${name} is a secret of ${type.name}, so a task cannot set it.`));
 }
 

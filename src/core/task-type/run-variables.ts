@@ -1,3 +1,4 @@
+import { secretNamesOf } from "../spec/file-reference.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import {
   checkSubmission,
@@ -48,15 +49,17 @@ export function runVariables(
   spec: RunSpec,
   isNodeStrict = false,
 ): RunVariables {
-  const isStrict = isNodeStrict || type?.isStrict === true;
-  const isAccepted = (name: string): boolean => {
-    if (type === undefined || isBlankets(name)) return true;
-    if (type.secrets.includes(name)) return false;
-    return !isStrict || declares(type, name);
-  };
+  const isAccepted = (name: string): boolean =>
+    type === undefined || isBlankets(name) || acceptsVariable(type, name, isNodeStrict);
   const inherited = Object.entries(spec.inherited ?? {}).filter(([name]) => isAccepted(name));
   const given = { ...Object.fromEntries(inherited), ...spec.environment, ...memberVariables(spec) };
   return { defaults: type === undefined ? {} : typeEnvironment(type, given), given };
+}
+
+/** Whether a variable that is meant for many tasks reaches one of this type. */
+export function acceptsVariable(type: TaskType, name: string, isNodeStrict = false): boolean {
+  if (type.secrets.includes(name)) return false;
+  return !(isNodeStrict || type.isStrict) || declares(type, name);
 }
 
 /** A task's variables as views show them. */
@@ -67,13 +70,17 @@ export function maskVariables(spec: RunSpec, { defaults, given }: RunVariables):
 /** Like `checkSubmission`, but a strict type need not declare the variables that Blanket sets. */
 export function checkRunVariables(
   type: TaskType,
-  spec: RunSpec,
+  spec: RunSpec & Pick<TaskSpec, "files">,
   { given }: RunVariables,
 ): readonly EnvironmentProblem[] {
   const implied = Object.keys({ ...spec.inherited, ...memberVariables(spec) })
     .filter((name) => isBlankets(name) && !declares(type, name))
     .map((name) => ({ name, kind: "string", presence: "optional" }) as const);
-  return checkSubmission({ ...type, variables: [...type.variables, ...implied] }, given);
+  return checkSubmission(
+    { ...type, variables: [...type.variables, ...implied] },
+    given,
+    secretNamesOf(spec),
+  );
 }
 
 export function memberVariables({ member, step: ownStep }: RunSpec): Environment {

@@ -33,8 +33,10 @@ import {
  * unix milliseconds.
  */
 export interface TaskEdit extends UserFieldChanges {
-  /** Merged by name: null removes a variable, and variables not listed are kept. */
+  /** Merged by name: null removes a variable or a secret, and variables not listed are kept. */
   readonly environment?: Readonly<Record<string, string | null>>;
+  /** Secrets to add or replace, in plain text. Sealed uploads in `files` take their place. */
+  readonly secrets?: Readonly<Record<string, string>>;
   /** Replaces all required tags, including those that came from the type. */
   readonly tags?: readonly string[];
   /** Uploads to add. They replace any existing file or tree with the same path. */
@@ -157,7 +159,7 @@ export function editedFiles(spec: TaskSpec, edit: TaskEdit): readonly FileRefere
 
 function changedFiles(
   before: readonly FileReference[],
-  { files = [], removedFiles = [] }: TaskEdit,
+  { files = [], removedFiles = [], environment = {} }: TaskEdit,
 ): readonly FileReference[] {
   const uploads = before.filter(({ isEnvironment }) => !isEnvironment);
   const missing = removedFiles.find((path) => !uploads.some((file) => file.path === path));
@@ -168,7 +170,12 @@ function changedFiles(
     const clash = kept.find((file) => isInsideFile(file, added) || isInsideFile(added, file));
     if (clash !== undefined) throw pathConflict(added.path, clash.path);
   }
-  const all = [...kept, ...files, ...before.filter(({ isEnvironment }) => isEnvironment)];
+  const isKept = (name: string) =>
+    environment[name] !== null && !files.some(({ secret }) => secret === name);
+  const sealed = before.filter(
+    ({ isEnvironment, secret }) => isEnvironment && (secret === undefined || isKept(secret)),
+  );
+  const all = [...kept, ...files, ...sealed];
   if (all.length > limits.uploadFilesMax) throw tooManyFiles();
   return all;
 }

@@ -42,10 +42,19 @@ export function tooStrictToSeal(type: string): BlanketError {
   return new BlanketError("ENVIRONMENT_INVALID", message, { field: "sealedEnvironment" });
 }
 
-export const sealAgain = "submit it again with `blanket run --here --detach`";
+/** What a sealed upload holds, and how its owner can replace it. */
+export function describeSealed({ secret }: FileReference): { what: string; advice: string } {
+  if (secret === undefined)
+    return {
+      what: "the task's sealed environment",
+      advice: "submit it again with `blanket run --here --detach`",
+    };
+  return { what: `the task's secret ${secret}`, advice: `retry it with --secret ${secret}` };
+}
 
-export function environmentGone(): BlanketError {
-  return new BlanketError("FILES_GONE", `no node has the task's sealed environment; ${sealAgain}.`);
+export function sealedUploadGone(upload: FileReference): BlanketError {
+  const { what, advice } = describeSealed(upload);
+  return new BlanketError("FILES_GONE", `no node has ${what}; ${advice}.`);
 }
 
 /** Only nodes that have this directory take the task. With another task, its attempt fails. */
@@ -98,20 +107,31 @@ const placementFields: ReadonlySet<string> = new Set<keyof TaskEdit>([
   }),
 ]);
 
+/** Whether the task has a sealed environment, or secrets of its submitter. */
+export function hasSealedVariables({ files }: Pick<TaskSpec, "files">): boolean {
+  return files.some(({ isEnvironment }) => isEnvironment);
+}
+
 /** Any other change could run that person's code with the credentials. @throws SCOPE_EXCEEDED */
 export function assertOthersMayEdit(spec: TaskSpec, owner: string, edit: TaskEdit): void {
   const field = changedFields(edit).find((name) => !placementFields.has(name));
-  if (field === undefined || sealedEnvironmentOf(spec) === undefined) return;
-  const message = `the task runs with the environment of ${owner}, so only ${owner} can change what it runs; submit a task of your own.`;
+  if (field === undefined) return;
+  if (edit.secrets !== undefined) {
+    const message = `the task belongs to ${owner}, who could read a secret that you give it; submit a task of your own.`;
+    throw new BlanketError("SCOPE_EXCEEDED", message, { field: "secrets", owner });
+  }
+  if (!hasSealedVariables(spec)) return;
+  const what = sealedEnvironmentOf(spec) ? "the environment" : "secrets";
+  const message = `the task runs with ${what} of ${owner}, so only ${owner} can change what it runs; submit a task of your own.`;
   throw new BlanketError("SCOPE_EXCEEDED", message, { field, owner });
 }
 
 /** For a change to the task of somebody else's schedule. @throws SCOPE_EXCEEDED */
 export function assertOthersMaySchedule(
-  task: Pick<Submission, "files" | "sealedEnvironment">,
+  task: Pick<Submission, "files" | "sealedEnvironment" | "secrets">,
   owner: string,
 ): void {
-  if ((task.sealedEnvironment ?? sealedEnvironmentOf(task)) === undefined) return;
-  const message = `only ${owner} can set the task of this schedule with a sealed environment; add a schedule of your own.`;
+  if ((task.sealedEnvironment ?? task.secrets) === undefined && !hasSealedVariables(task)) return;
+  const message = `only ${owner} can set the task of this schedule with a sealed environment or secrets; add a schedule of your own.`;
   throw new BlanketError("SCOPE_EXCEEDED", message, { field: "task", owner });
 }

@@ -106,6 +106,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly files: readonly ListedUpload[];
   /** It runs with the environment that `run --here --detach` sent. */
   readonly hasSealedEnvironment?: true;
+  /** The names of the secrets that its submitter passed. */
+  readonly secretNames?: readonly string[];
   readonly voters: readonly string[];
   readonly submittedBy: string;
   readonly owner: string;

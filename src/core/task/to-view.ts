@@ -8,7 +8,7 @@ import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "../record/h
 import type { Started, TaskRecord } from "../record/record.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
-import { sealedEnvironmentOf } from "../spec/file-reference.ts";
+import { sealedEnvironmentOf, secretNamesField } from "../spec/file-reference.ts";
 import { uploadsOf } from "../spec/group-files.ts";
 import { decodeCodes, type LivePack } from "../spec/pack.ts";
 import { isSensor } from "../spec/spec.ts";
@@ -90,6 +90,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     ...endFields(outcome),
     files: uploadsOf(spec),
     ...(sealedEnvironmentOf(spec) && { hasSealedEnvironment: true }),
+    ...secretNamesField(spec),
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
     owner: context.owner,

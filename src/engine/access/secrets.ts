@@ -1,3 +1,4 @@
+import type { TaskId } from "../../core/ids.ts";
 import { formsToMask, maskText } from "../../core/log/masker.ts";
 import type { Secret } from "../../core/named/values.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
@@ -20,12 +21,21 @@ export interface Secrets {
   valueOf(name: string): string | undefined;
   /** The values of those of the named secrets that are available. */
   environmentOf(names: readonly string[]): Environment;
-  /** Replaces the values of a task type's secrets in text that one of its tasks reported. */
+  /** Keeps the values of a task's sealed upload for `mask`, and forgets those of tasks that are no longer in use. */
+  remember(
+    task: TaskId,
+    sha256: string,
+    values: readonly string[],
+    isInUse: (task: TaskId) => boolean,
+  ): void;
+  /** Replaces the values of a task's secrets and those of its type in text that it reported. */
   mask(task: Pick<TaskSpec, "type" | "files" | "typeVersion">, text: string): string;
 }
 
 export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
   const decrypted = new WeakMap<Secret, string>();
+  /** By the hash of a sealed upload, which the members of a group share. */
+  const opened = new Map<string, { readonly values: readonly string[]; tasks: TaskId[] }>();
 
   function valueOf(name: string): string | undefined {
     const secret = named.get("secret", name);
@@ -44,11 +54,19 @@ export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
 
   return {
     valueOf,
-    mask: (task, text) =>
-      maskText(
-        text,
-        namesFor(task).flatMap((name) => formsToMask(valueOf(name) ?? "")),
-      ),
+    remember(task, sha256, values, isInUse) {
+      for (const [hash, entry] of opened) {
+        entry.tasks = entry.tasks.filter(isInUse);
+        if (entry.tasks.length === 0) opened.delete(hash);
+      }
+      const others = opened.get(sha256)?.tasks.filter((id) => id !== task) ?? [];
+      opened.set(sha256, { values, tasks: [...others, task] });
+    },
+    mask(task, text) {
+      const ofType = namesFor(task).map((name) => valueOf(name) ?? "");
+      const own = task.files.flatMap(({ sha256 }) => opened.get(sha256)?.values ?? []);
+      return maskText(text, [...ofType, ...own].flatMap(formsToMask));
+    },
     environmentOf: (names) =>
       Object.fromEntries(
         names.flatMap((name) => {

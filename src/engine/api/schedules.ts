@@ -105,7 +105,9 @@ export function createScheduleApi(deps: ScheduleApiDeps & SealDeps): ScheduleCon
       });
     },
     editSchedule: (name, edit, by) =>
-      save(deps, name, by, (before) => edit(existing(deps, name, before).definition)),
+      save(deps, name, by, async (before) =>
+        sealSchedule(deps, await edit(existing(deps, name, before).definition)),
+      ),
     async removeSchedule(name) {
       const { before } = await namedRecords.update("schedule", name, async () => {
         await deliverOutbox(deps, name);

@@ -1,5 +1,6 @@
 import { runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { taskSecretsFeature } from "../../core/features.ts";
 import { hexOf } from "../../core/ids.ts";
 import { directoryIdVariable } from "../../core/placement/local-directory.ts";
 import type { ScheduleSettings } from "../../core/schedule/change.ts";
@@ -7,6 +8,7 @@ import type { FileReference } from "../../core/spec/file-reference.ts";
 import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
+import type { TaskEdit } from "../../core/task/edit.ts";
 import {
   type Envelope,
   envelopeLabel,
@@ -16,14 +18,18 @@ import {
 import type { Secrets } from "../access/secrets.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { storeText } from "../files/blob-text.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import { directoryWarnings, type SurveyDirectory } from "../submission/local-directories.ts";
 import type { Accepted, Submitter } from "../submission/submit.ts";
-import { fetchInputRules, type InputRulesDeps } from "./input-rules.ts";
+import { fetchInputRules, type InputRulesDeps, assertDeclared } from "./input-rules.ts";
 
-export interface SealDeps extends InputRulesDeps {
+export interface SealSecretsDeps extends InputRulesDeps {
   readonly secrets: Secrets;
   readonly namedRecords: NamedRecords;
+}
+
+export interface SealDeps extends SealSecretsDeps {
   readonly absentDirectories: AbsentDirectories;
   readonly surveyDirectory: SurveyDirectory;
   readonly submitter: Submitter;
@@ -55,14 +61,15 @@ export async function submitSealed(
   return { ...accepted, warnings };
 }
 
-/** Replaces the caller's variables in a schedule's task with their sealed upload. */
+/** Replaces the caller's variables and secrets in a schedule's task with sealed uploads. */
 export async function sealSchedule(
   deps: SealDeps,
   settings: ScheduleSettings,
 ): Promise<ScheduleSettings> {
   const { definition, person = {} } = settings;
-  const { sealedEnvironment: environment, ...task } = definition.task;
-  if (environment === undefined) return settings;
+  const withSecrets = await sealSecrets(deps, definition.task.type, definition.task);
+  const { sealedEnvironment: environment, ...task } = withSecrets;
+  if (environment === undefined) return { ...settings, definition: { ...definition, task } };
   const upload = await sealEnvironment(deps, task.type, environment);
   const { own } = await deps.surveyDirectory({ ...task, person }, environment[directoryIdVariable]);
   const files = [...task.files, { ...upload, ...(own && { directory: own }) }];
@@ -86,20 +93,51 @@ async function sealEnvironment(
   type: string,
   environment: Environment,
 ): Promise<FileReference> {
-  const { ports, options } = deps;
+  const { options } = deps;
   // The check of the spec refuses a strict type too, but only after a key has been made.
   const isStrict = !isSubmittedType(type) && (await fetchInputRules(deps, type)).isStrict;
   if (options.strictEnvironment === true || isStrict) throw tooStrictToSeal(type);
+  return { path: ".blanket/environment", ...(await seal(deps, environment)), isEnvironment: true };
+}
+
+/** A dry run stores nothing. */
+const unstored = { sha256: "0".repeat(64), sizeBytes: 0 };
+
+/**
+ * Replaces the plain secrets of a submission, an edit or a schedule's task with sealed uploads.
+ * @throws FEATURE_UNSUPPORTED, ENVIRONMENT_INVALID
+ */
+export async function sealSecrets<Given extends Pick<TaskEdit, "secrets" | "files">>(
+  deps: SealSecretsDeps,
+  type: string,
+  given: Given,
+  isDryRun = false,
+): Promise<Given> {
+  const { secrets, ...rest } = given;
+  if (secrets === undefined) return given;
+  assertClusterSupports(deps, { requires: [taskSecretsFeature] });
+  if (deps.options.strictEnvironment) await assertDeclared(deps, { type, environment: secrets });
+  const files = (given.files ?? []).filter(({ secret = "" }) => !Object.hasOwn(secrets, secret));
+  for (const [name, value] of Object.entries(secrets).toSorted(([a], [b]) => (a < b ? -1 : 1))) {
+    const blob = isDryRun ? unstored : await seal(deps, { [name]: value });
+    files.push({ path: `.blanket/secrets/${name}`, ...blob, isEnvironment: true, secret: name });
+  }
+  return { ...rest, files } as unknown as Given;
+}
+
+/** Each call encrypts with a new nonce, so the hash says nothing about the values. */
+async function seal(deps: SealSecretsDeps, environment: Environment) {
+  const { ports } = deps;
   const name = sealingKeyName(ports.cipher.keyId());
   const key = deps.secrets.valueOf(name) ?? (await createKey(deps, name));
   const encrypted = ports.cipher.withKey(key).encrypt(envelopeLabel, JSON.stringify(environment));
   const envelope: Envelope = { key: name, ...encrypted };
   const { sha256, sizeBytes } = await storeText(ports, JSON.stringify(envelope));
-  return { path: ".blanket/environment", sha256, sizeBytes, isEnvironment: true };
+  return { sha256, sizeBytes };
 }
 
 /** Returns the key of another node, if that one was first. */
-async function createKey({ ports, namedRecords }: SealDeps, name: string): Promise<string> {
+async function createKey({ ports, namedRecords }: SealSecretsDeps, name: string): Promise<string> {
   const { cipher, random, clock } = ports;
   const value = cipher.encrypt(name, hexOf(random.bytes(keyBytes)));
   const own = { value, updatedAt: clock.now(), updatedBy: "blanket" };

@@ -12,7 +12,7 @@ import type { UploadPruner } from "../retention/unused-uploads.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { arrayVariables } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
-import { type SealDeps, submitHere, submitSealed } from "./seal-environment.ts";
+import { type SealDeps, submitHere, submitSealed, sealSecrets } from "./seal-environment.ts";
 
 interface SubmitApiDeps extends FindUploadsDeps, SealDeps, InputsDeps {
   readonly ports: EnginePorts;
@@ -46,7 +46,8 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
   return {
     async submit(submission, submittedBy) {
       await assertAcceptable(submission);
-      const { record, created, warnings } = await accept(submission, submittedBy);
+      const sealed = await sealSecrets(deps, submission.type, submission);
+      const { record, created, warnings } = await accept(sealed, submittedBy);
       if (record.decided.spec.after === undefined)
         return { task: presenter.show(record), created, warnings };
       // Dependencies that have already ended should show in the response.
@@ -56,7 +57,8 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
     },
     async previewSubmission({ sealedEnvironment: _sealed, ...submission }, submittedBy) {
       await assertAcceptable(submission);
-      const { spec, warnings } = await submitter.check(submission, submittedBy);
+      const sealed = await sealSecrets(deps, submission.type, submission, true);
+      const { spec, warnings } = await submitter.check(sealed, submittedBy);
       return { ...(await previewOf(deps, spec)), warnings };
     },
     async upload(chunks, expected) {

@@ -57,6 +57,7 @@ import type { TaskActions } from "../tasks/task-actions.ts";
 import { explainTask, type ExplainDeps } from "./explain.ts";
 import { assertDeclared, isStrict } from "./input-rules.ts";
 import { asksForLast, newestTask, type NewestTaskDeps } from "./newest-task.ts";
+import { sealSecrets, type SealSecretsDeps } from "./seal-environment.ts";
 
 interface TaskApiDeps
   extends
@@ -66,6 +67,7 @@ interface TaskApiDeps
     PoolViewDeps,
     AnswerDeps,
     NewestTaskDeps,
+    SealSecretsDeps,
     ExplainDeps {
   readonly cascade: Cascade;
   readonly health: Health;
@@ -136,11 +138,11 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     },
     edit: async (idOrPrefix, edit, ...rest) =>
       change(idOrPrefix, async (id) => {
-        if (deps.options.strictEnvironment === true) {
-          const { type } = (await deps.lookup.record(id)).decided.spec;
-          await assertDeclared(deps, { ...edit, type });
-        }
-        return editor.edit(id, edit, ...rest);
+        const isNodeStrict = deps.options.strictEnvironment === true;
+        if (!isNodeStrict && edit.secrets === undefined) return editor.edit(id, edit, ...rest);
+        const { type } = (await deps.lookup.record(id)).decided.spec;
+        if (isNodeStrict) await assertDeclared(deps, { ...edit, type });
+        return editor.edit(id, await sealSecrets(deps, type, edit), ...rest);
       }),
     taskFile: async (idOrPrefix, path) =>
       openUpload(deps, await deps.lookup.record(idOrPrefix), path),
@@ -240,19 +242,20 @@ async function retry(
   ...[idOrPrefix, submittedBy, isForced, revisions, options = {}]: Parameters<TaskControl["retry"]>
 ): ReturnType<TaskControl["retry"]> {
   const { presenter, taskActions, submitter } = deps;
-  const { edit = {}, from = [], inherits, isFresh } = options;
+  const { edit: given = {}, from = [], inherits, isFresh } = options;
   assertReady(deps);
   const found = await deps.lookup.record(idOrPrefix);
   const { spec, value } = found.decided;
   assertNotMember(deps, found.id, "retry");
   assertNotKeptRunning(found, presenter);
-  if (deps.options.strictEnvironment) await assertDeclared(deps, { ...edit, type: spec.type });
+  if (deps.options.strictEnvironment) await assertDeclared(deps, { ...given, type: spec.type });
   const isFinished = value.phase === "CLOSED" || found.forced;
   if (isFinished) assertRevisionOf(found, revisions);
   else if (isForced !== true)
     throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
+  const edit = await sealSecrets(deps, spec.type, given, options.isDryRun);
   if (isResumable(found)) {
-    const { record, steps } = await retryGroup(deps, found, { ...options, by: submittedBy });
+    const { record, steps } = await retryGroup(deps, found, { ...options, edit, by: submittedBy });
     return { ...presenter.show(record), steps };
   }
   assertClusterSupports(deps, spec);

@@ -12,7 +12,7 @@ import {
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import { fitOf, mayFitOnCards } from "../../core/resources/room.ts";
-import { type Needs, needsKey, needsOf } from "../../core/spec/needs.ts";
+import { type Needs, needsKey, needsOf, hasOwnSecrets } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
 import { startsFrom } from "../base/session.ts";
@@ -329,5 +329,6 @@ function mayRun({ deps }: State, group: SlotGroup, needs: Needs): boolean {
   if (offer === undefined || offer.problem !== undefined) return false;
   if (group.driver === undefined && !deps.health.fences.admits(needs)) return false;
   if (offer.takesSecrets) return true;
+  if (hasOwnSecrets(needs)) return false;
   return secretsOf(deps.ports.types.lookup(needs.type)?.type, needs.step).length === 0;
 }

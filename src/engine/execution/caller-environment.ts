@@ -7,7 +7,7 @@ import { namedId, valueIn } from "../../core/named/named.ts";
 import { directoryNeed } from "../../core/placement/local-directory.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { isGpuVariable } from "../../core/resources/gpu-mask.ts";
-import { sealedEnvironmentOf } from "../../core/spec/file-reference.ts";
+import { sealedEnvironmentOf, type FileReference } from "../../core/spec/file-reference.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { scriptVariables } from "../../core/task-type/caller-process.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
@@ -15,8 +15,8 @@ import { isVariableName } from "../../core/task-type/variable.ts";
 import {
   type Envelope,
   envelopeLabel,
-  environmentGone,
-  sealAgain,
+  describeSealed,
+  sealedUploadGone,
   takesFunctions,
 } from "../../core/task/sealed-environment.ts";
 import type { RunRequest } from "../../ports/runner.ts";
@@ -79,12 +79,15 @@ export function createUnsealHook(
       const environment = { ...request.environment, ...added };
       return { kind: "ready", request: { ...request, environment } };
     } catch (error) {
-      if (error instanceof BlanketError && error.code === "NODE_AWAY")
-        return { kind: "incomplete" };
-      return { kind: "failed", reason: errorMessage(error) };
+      return notUnsealed(error);
     }
   }
   return (starting) => sealedEnvironmentOf(starting.task.working.decided.spec) && prepare(starting);
+}
+
+export function notUnsealed(error: unknown): Prepared {
+  if (error instanceof BlanketError && error.code === "NODE_AWAY") return { kind: "incomplete" };
+  return { kind: "failed", reason: errorMessage(error) };
 }
 
 /** Empty if the task has none. @throws NODE_AWAY, FILES_GONE, SECRET_MISSING */
@@ -92,18 +95,29 @@ export async function unsealEnvironment(
   deps: UnsealDeps,
   record: TaskRecord,
 ): Promise<Environment> {
-  const { ports, members } = deps;
-  const upload = sealedEnvironmentOf(record.decided.spec);
+  const { spec } = record.decided;
+  const upload = sealedEnvironmentOf(spec);
   if (upload === undefined) return {};
+  return withoutEndedLogin(deps.ports, spec, await unseal(deps, record, upload));
+}
+
+/** @throws NODE_AWAY, FILES_GONE, SECRET_MISSING */
+export async function unseal(
+  deps: UnsealDeps,
+  record: TaskRecord,
+  upload: FileReference,
+): Promise<Environment> {
+  const { ports, members } = deps;
   const unreachable = await fetchBlobs(deps, [upload], [record.origin, ...votersOf(record)]);
   if (unreachable.length > 0) throw away(unreachable.map(members.nameOf).join(" or "));
-  if (!(await ports.files.hasBlob(upload.sha256))) throw environmentGone();
+  if (!(await ports.files.hasBlob(upload.sha256))) throw sealedUploadGone(upload);
   const bytes = await readWholeBlob(ports, upload.sha256);
   const { key: name, ...encrypted } = JSON.parse(new TextDecoder().decode(bytes)) as Envelope;
   const key = deps.secrets.valueOf(name) ?? (await fetchKey(deps, name));
   const text = key && ports.cipher.withKey(key).decrypt(envelopeLabel, encrypted);
-  if (text) return withoutEndedLogin(ports, record.decided.spec, JSON.parse(text) as Environment);
-  const message = `the task's environment is sealed with the secret ${name}, which was removed, belongs to another cluster, or was restored without its passphrase; ${sealAgain}.`;
+  if (text) return JSON.parse(text) as Environment;
+  const { what, advice } = describeSealed(upload);
+  const message = `${what} is encrypted with the secret ${name}, which was removed, belongs to another cluster, or was restored without its passphrase; ${advice}.`;
   throw new BlanketError("SECRET_MISSING", message, { secrets: [name] });
 }
 
@@ -136,6 +150,6 @@ async function fetchKey({ ports, members }: UnsealDeps, name: string): Promise<s
 }
 
 function away(nodes: string): BlanketError {
-  const message = `the task's sealed environment cannot be fetched from ${nodes} now; try again later.`;
+  const message = `the task's sealed variables cannot be fetched from ${nodes} now; try again later.`;
   return new BlanketError("NODE_AWAY", message);
 }

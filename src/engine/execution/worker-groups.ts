@@ -5,7 +5,7 @@ import { suits, wantedDriver } from "../../core/placement/eligible.ts";
 import { type DriverNeeds, memberGroups } from "../../core/placement/node-groups.ts";
 import { isUnrunnable, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
 import { countThatFit } from "../../core/resources/room.ts";
-import type { Needs } from "../../core/spec/needs.ts";
+import { type Needs, hasOwnSecrets } from "../../core/spec/needs.ts";
 import { offersType } from "../../core/spec/submitted-file.ts";
 import { secretsOf } from "../../core/task-type/run-variables.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -67,7 +67,8 @@ export function workerGroups(
 
 /** `entry` is this node's version of the task's type. */
 export function driverNeeds(entry: TypeEntry | undefined, needs: Needs): DriverNeeds {
-  return { driver: wantedDriver(needs), hasSecrets: secretsOf(entry?.type, needs.step).length > 0 };
+  const hasSecrets = hasOwnSecrets(needs) || secretsOf(entry?.type, needs.step).length > 0;
+  return { driver: wantedDriver(needs), hasSecrets };
 }
 
 /** How many tasks with these needs the cluster could run at once if it were idle. */

@@ -6,7 +6,7 @@ import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isInputFile, uploadsOf } from "../../core/spec/group-files.ts";
 import { pathBelow } from "../../core/spec/spec.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
-import { environmentGone } from "../../core/task/sealed-environment.ts";
+import { sealedUploadGone } from "../../core/task/sealed-environment.ts";
 import type { ResultNode, TreeFile } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
@@ -86,7 +86,7 @@ export async function fetchUploads(
   for (const upload of uploads) {
     const { path, sha256 } = upload;
     if (await deps.ports.files.hasBlob(sha256)) continue;
-    if (unreachable.length === 0 && upload.isEnvironment) throw environmentGone();
+    if (unreachable.length === 0 && upload.isEnvironment) throw sealedUploadGone(upload);
     if (unreachable.length === 0 && wasHolderRemoved(deps, record)) {
       throw new BlanketError(
         "FILES_GONE",

@@ -78,8 +78,9 @@ async function replanned(
     { ...before, files: before.files.filter((file) => !isPlanFile(file)) },
     edit,
   );
+  const sealed = sealedEnvironmentOf(edited);
   const isUpload = (file: TaskSpec["files"][number]) =>
-    !file.isEnvironment && !isGroupFile(file) && !(after.length > 0 && isInputFile(file));
+    file !== sealed && !isGroupFile(file) && !(after.length > 0 && isInputFile(file));
   const own = pickUserFields(changeUserFields(options, edit));
   const submission = {
     ...changeUserFields(own, { name: null, labels: null, notBefore: null, expires: null }),
@@ -92,10 +93,9 @@ async function replanned(
     ...after.map(({ name }) => variablePrefix(name)),
     ...(array ? itemVariables : []),
   ];
-  const isSealed = sealedEnvironmentOf(before) !== undefined;
   const planned = await checkedSpec(deps, submission, submittedBy, {
     deferred,
-    isSealed,
+    isSealed: sealed !== undefined,
     ...checkedAs(before),
   });
   if (isSubmittedType(type) && planned.workflow === undefined) throw changesKind(type);

@@ -1,3 +1,4 @@
+import { undefinedIf } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { savesPaths } from "../../core/output/checkpoint-paths.ts";
 import { isClaimedBy, type Outcome, type Value } from "../../core/register/value.ts";
@@ -18,11 +19,12 @@ import type { Completer } from "../dispatch/complete.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import { takesSlots } from "../drivers/offers.ts";
 import type { Runs } from "../execution/runs.ts";
+import { openSecrets, type TaskSecretsDeps } from "../execution/task-secrets.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Worker, Workers } from "../execution/workers.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 
-interface RecoverAttemptDeps {
+interface RecoverAttemptDeps extends TaskSecretsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly secrets: Secrets;
@@ -123,12 +125,18 @@ function isGivenUp(value: Value | undefined, attempt: number): boolean {
 
 /** The attempt's state according to its driver. */
 export async function factsOf(
-  { drivers, replica, secrets, unrecorded }: RecoverAttemptDeps,
+  deps: RecoverAttemptDeps,
   id: TaskId,
   attempt: number,
   journal: JournalEntry | undefined,
 ): Promise<DriverFacts | undefined> {
   if (journal?.kind !== "starting") return undefined;
+  const { drivers, replica, secrets, unrecorded } = deps;
+  // The attempt's notes and its result must still be masked after a restart.
+  const task = replica.live(id)?.working;
+  const own =
+    task &&
+    (await openSecrets(deps, task).catch(undefinedIf("NODE_AWAY", "FILES_GONE", "SECRET_MISSING")));
   const recordedStart = async (): Promise<number | undefined> => {
     const record = await replica.fetch(id);
     // If the record may predate the start, assume that the attempt started.
@@ -139,7 +147,7 @@ export async function factsOf(
     attempt,
     journal,
     recordedStart,
-    secret: (name) => secrets.valueOf(name),
+    secret: (name) => own?.[name] ?? secrets.valueOf(name),
   });
 }
 

@@ -14,6 +14,7 @@ import type { Drivers } from "../drivers/drivers.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { UnrecordedTask, UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
+import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { factsOf, recoverAttempt, recoverStray, reserve } from "./recover-attempt.ts";
 
@@ -21,6 +22,7 @@ interface RecoverUnrecordedDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly secrets: Secrets;
+  readonly members: Members;
   readonly replica: Replica;
   readonly decisions: Decisions;
   readonly leases: Leases;

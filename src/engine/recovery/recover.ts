@@ -24,6 +24,7 @@ import type { Workers } from "../execution/workers.ts";
 import type { HoursMeter } from "../hours/meter.ts";
 import { readSavedSpans } from "../hours/saved-spans.ts";
 import type { Sheets } from "../hours/sheets.ts";
+import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { LargeRecords } from "../replica/large-records.ts";
@@ -41,6 +42,7 @@ interface RecoverDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly secrets: Secrets;
+  readonly members: Members;
   readonly replica: Replica;
   readonly summaries: Summaries;
   readonly cleanupIndex: CleanupIndex;

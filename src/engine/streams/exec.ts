@@ -5,34 +5,30 @@ import { hexOf, type TaskId } from "../../core/ids.ts";
 import { assertNotPack } from "../../core/pack/refusals.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { reservesAny } from "../../core/resources/ledger.ts";
-import { sealedEnvironmentOf } from "../../core/spec/file-reference.ts";
 import type { OpenFrame } from "../../core/stream/frames.ts";
 import { execPrefix, type StreamRequest } from "../../core/stream/request.ts";
 import { type ShellPlaces, withoutVariables } from "../../core/stream/shell-variables.ts";
 import { readSignal, signalScript } from "../../core/stream/signals.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
-import { takesFunctions } from "../../core/task/sealed-environment.ts";
+import { takesFunctions, hasSealedVariables } from "../../core/task/sealed-environment.ts";
 import type { Driver, DriverRequest } from "../../ports/driver.ts";
 import type { RunStream } from "../../ports/runner.ts";
 import type { Secrets } from "../access/secrets.ts";
 import { entrantVariables, type TaskCredentialDeps } from "../access/task-credential.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
-import {
-  callerVariables,
-  type UnsealDeps,
-  unsealEnvironment,
-} from "../execution/caller-environment.ts";
+import { callerVariables, unsealEnvironment } from "../execution/caller-environment.ts";
 import { accountOf, whyNotAs } from "../execution/person.ts";
 import { planRun, type ReadyPlan } from "../execution/run-plan.ts";
 import type { Run } from "../execution/runs.ts";
+import { openSecrets, type TaskSecretsDeps, withSecrets } from "../execution/task-secrets.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { knownTerm } from "./known-term.ts";
 import { refused } from "./refusals.ts";
 import type { Shells } from "./shells.ts";
 
-export interface ExecDeps extends TaskCredentialDeps, UnsealDeps {
+export interface ExecDeps extends TaskCredentialDeps, TaskSecretsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -67,7 +63,8 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
   const { run, signal } = target;
   const execId = newExecId(deps);
   const places = await deps.shells.enter(target, execId, signal);
-  const { request: own, unset = [] } = planExec(deps, target, execId, places);
+  const plan = planExec(deps, target, execId, places);
+  const { request: own, unset = [] } = plan;
   const { spec } = decided;
   const sealed = target.isOwner ? await unsealEnvironment(deps, target.record) : {};
   const entrant = entrantVariables(deps, target.record, target.limits);
@@ -87,9 +84,10 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
     ...(terminal && own.limits && { limits: { ...own.limits, oomPolicy: "continue" } }),
     io: { isInteractive: true, ...(terminal && { terminal }) },
   };
+  const secrets = target.isOwner ? await openSecrets(deps, target.record) : {};
   const stream = await entered(
     target,
-    await asPerson(deps, target, request),
+    withSecrets(deps, plan, await asPerson(deps, target, request), secrets),
     mayInherit(target, entrant),
   );
   if (run === undefined || !reservesAny(run.journal.reserved)) return stream;
@@ -99,7 +97,7 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
 /** Whether the caller may have all variables of the running attempt, which include credentials. */
 function mayInherit({ record, isOwner }: Target, entrant: Environment): boolean {
   if (Object.keys(entrant).length > 0) return false;
-  return isOwner || sealedEnvironmentOf(record.decided.spec) === undefined;
+  return isOwner || !hasSealedVariables(record.decided.spec);
 }
 
 export async function signalStream(deps: ExecDeps, target: Target): Promise<RunStream> {

@@ -50,7 +50,8 @@ export async function specOfFile(
   const { type } = entry;
   // A step with `uses` has no included files of its own.
   if (step === undefined) assertIncludesUploaded(entry);
-  if (sealedEnvironmentOf(submission) && type.isStrict) throw tooStrictToSeal(type.name);
+  const sealed = sealedEnvironmentOf(submission);
+  if (sealed && type.isStrict) throw tooStrictToSeal(type.name);
   const { isAdmin, maxPriority = Infinity } = authorOf(submission);
   const reached = await reachedTypes(deps, type);
   const secret = isAdmin ? undefined : reached.find(({ secrets }) => secrets.length > 0);
@@ -61,7 +62,7 @@ export async function specOfFile(
     // The priority of a run replaces those of its steps.
     ...(isAbove && { priority: Math.min(type.priority, maxPriority) }),
     ...submission,
-    files: withoutFileParts(submission).filter(({ isEnvironment }) => !isEnvironment),
+    files: withoutFileParts(submission).filter((file) => file !== sealed),
   });
   const parts = submission.files.filter(isFilePart);
   const given = submission.key !== undefined && {

@@ -4,7 +4,7 @@ import { pickTaskDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { asGang } from "../../core/gang/gang.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
-import { sealedEnvironmentOf } from "../../core/spec/file-reference.ts";
+import { sealedEnvironmentOf, secretNamesOf } from "../../core/spec/file-reference.ts";
 import { isPlanFile } from "../../core/spec/group-files.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/spec/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/spec/submission.ts";
@@ -19,7 +19,7 @@ import { type CheckFileDeps, specOfFile } from "./check-file.ts";
 import { assertGpuOptionsFit } from "./check-gpus.ts";
 import { checkingOnce } from "./check-once.ts";
 import { nodeWithType } from "./pin-plan.ts";
-import type { CheckStep } from "./plan-step.ts";
+import { type CheckStep, type Run } from "./plan-step.ts";
 import { planWorkflow } from "./plan-workflow.ts";
 import { specOf } from "./submission-spec.ts";
 
@@ -102,10 +102,18 @@ export async function localSpec(
       ? spec
       : await planWorkflow(
           deps,
-          { type, submission, spec, context },
+          withSecretsInContext({ type, submission, spec, context }),
           checkStep ?? stepChecker(deps, submittedBy),
         );
   return gang === undefined ? planned : asGang(planned, gang);
+}
+
+/** A plan depends only on the names of the run's secrets, so a new value repeats no step. */
+function withSecretsInContext(run: Run): Run {
+  const secrets = secretNamesOf(run.submission);
+  if (secrets.length === 0) return run;
+  const files = run.submission.files.filter(({ secret }) => secret === undefined);
+  return { ...run, submission: { ...run.submission, files }, context: { ...run.context, secrets } };
 }
 
 /** One checker serves the outermost workflow and all that are nested in it. */

@@ -24,7 +24,13 @@ import {
   type UserFields,
   withoutGroupFields,
 } from "../../core/spec/user-fields.ts";
-import { type Environment, mergedEnvironment } from "../../core/task-type/environment.ts";
+import {
+  type Environment,
+  mergedEnvironment,
+  environmentError,
+  secretsAsText,
+} from "../../core/task-type/environment.ts";
+import { placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Step, StepOverrides, TaskType } from "../../core/task-type/task-type.ts";
 
 /** A submission of a workflow, and its spec before it has a plan. */
@@ -58,11 +64,14 @@ export async function planStep(
   check: CheckStep,
 ): Promise<Pick<PlanStep, "spec" | "declared">> {
   const { work, creates, name, uses } = inRun.step;
-  const { deferred = [], within = [], runsAs } = run.context;
+  const { deferred = [], within = [], runsAs, secrets } = run.context;
+  const problems = secrets ? secretsAsText("it", variablesInKeys(inRun.step), secrets) : [];
+  if (problems.length > 0) throw environmentError(problems);
   const context = {
     deferred: [...deferred, ...deferredIn(inRun)],
     within: [...within, run.type.name],
     ...(run.context.isSealed && { isSealed: true }),
+    ...(secrets && { secrets }),
     ...(runsAs !== undefined && { runsAs }),
   };
   const own = creates === undefined ? {} : { creates };
@@ -81,6 +90,19 @@ export async function planStep(
     ? asSensor(checked, work.type.retry)
     : withOuterRetry(run, checked, work.type);
   return { ...only, spec: { ...spec, ...own, environment: {}, step: name } };
+}
+
+/** The variables whose values the node reads for the step's keys. */
+function variablesInKeys({ templates = {}, creates, approve, uses, items, onlyIf = {} }: Step) {
+  const texts = [
+    ...Object.values(templates),
+    ...(uses?.files ?? []),
+    creates,
+    approve,
+    items && "file" in items ? items.file : undefined,
+    items && "files" in items ? items.files : undefined,
+  ];
+  return [...texts.flatMap((text) => placeholdersIn(text ?? "")), ...Object.keys(onlyIf)];
 }
 
 /** A step of a nested workflow that sets no attempts takes the `retry` of the step above. */

@@ -3,7 +3,11 @@ import { canonicalText } from "../../core/canonical.ts";
 import { driverFor, featuresOfContainer, rootRefusal } from "../../core/driver/accounts.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { pipelinesFeature, submittedFilesFeature } from "../../core/features.ts";
+import {
+  pipelinesFeature,
+  submittedFilesFeature,
+  taskSecretsFeature,
+} from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
@@ -11,7 +15,7 @@ import { pickGpuOptions, withImpliedGpu } from "../../core/resources/gpu-options
 import { mergeResources } from "../../core/resources/resources.ts";
 import { pluginRefusal, asCallersChoice } from "../../core/rights/file-rights.ts";
 import { assertDriverFits } from "../../core/spec/check-driver.ts";
-import { undated } from "../../core/spec/file-reference.ts";
+import { undated, secretNamesOf } from "../../core/spec/file-reference.ts";
 import type { RetentionRule } from "../../core/spec/retention.ts";
 import {
   featuresOfFiles,
@@ -31,7 +35,11 @@ import {
   withoutTimes,
   featuresOfFields,
 } from "../../core/spec/user-fields.ts";
-import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
+import {
+  checkSubmission,
+  environmentError,
+  checkPassedSecrets,
+} from "../../core/task-type/environment.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { tooStrictToSeal } from "../../core/task/sealed-environment.ts";
@@ -65,6 +73,7 @@ export function specOf(
   if (applied.preemptible) assertMayStartAgain(type);
   const features = [
     ...requiredBy(submission),
+    ...(context.secrets ? [taskSecretsFeature] : []),
     ...featuresOfFields(applied),
     ...featuresOfContainer(personal),
     ...(applied.cleanup ? ["cleanup"] : []),
@@ -136,7 +145,7 @@ function retentionOf(node: RetentionRule, type: RetentionRule): Pick<TaskSpec, "
 function checkedType(
   { types }: EnginePorts,
   submission: Submission,
-  { deferred = [], step }: CheckContext,
+  { deferred = [], step, within, secrets = secretNamesOf(submission) }: CheckContext,
 ): TaskType {
   const entry = types.lookup(submission.type);
   if (entry === undefined) {
@@ -155,7 +164,10 @@ function checkedType(
   const work =
     step === undefined ? undefined : entry.type.steps?.find(({ name }) => name === step)?.work;
   const type = work?.kind === "inline" ? work.type : entry.type;
-  const problems = checkSubmission(type, submission.environment).filter(
+  const { environment } = submission;
+  const ofSecrets =
+    (step ?? within) === undefined ? checkPassedSecrets(type, environment, secrets) : [];
+  const problems = [...checkSubmission(type, environment, secrets), ...ofSecrets].filter(
     ({ code, name }) =>
       code !== "VARIABLE_MISSING" || !deferred.some((prefix) => name.startsWith(prefix)),
   );
@@ -212,6 +224,7 @@ function specFrom(
       ...(file.private && { private: true }),
       ...(file.modifiedAt !== undefined && { modifiedAt: file.modifiedAt }),
       ...(file.isTimes && { isTimes: true }),
+      ...(file.secret !== undefined && { isEnvironment: true, secret: file.secret }),
     })),
     submittedBy,
   };
@@ -253,12 +266,13 @@ export function isSameSubmission(
 /**
  * Hashes the fields that the user supplied, except times. The hash is stored, so every release must
  * compute the same one. Stored hashes have the files in the submitted order, and no executable bit.
+ * A secret counts by its name alone.
  */
 export function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
   const { files, inherits: _inherits, ...chosen } = withoutTimes(submission);
-  const parts = undated(files).map(({ path, sha256, unpack }) => [
+  const parts = undated(files).map(({ path, sha256, unpack, secret }) => [
     path,
-    sha256,
+    secret ?? sha256,
     ...(unpack ? [true] : []),
   ]);
   return hash(canonicalText({ ...chosen, tags: chosen.tags.toSorted(), files: parts }));

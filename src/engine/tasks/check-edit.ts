@@ -5,6 +5,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
 import { withPool, ruleOf } from "../../core/pool/membership.ts";
+import { secretUploadsOf } from "../../core/spec/file-reference.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { PlainSubmission } from "../../core/spec/submission.ts";
@@ -40,7 +41,7 @@ export async function checkEdited(
 ): Promise<void> {
   if (edit.refiled) return checkRefiled(deps, spec);
   if (changesDriver(edit)) await assertDriversRunPerson(deps.ports, spec);
-  if (edit.environment !== undefined || changesDriver(edit)) await resubmitted(deps, spec);
+  if (changesVariables(edit) || changesDriver(edit)) await resubmitted(deps, spec);
   const resources = Object.entries((changesDriver(edit) ? spec : edit).resources ?? {});
   const names = resources.flatMap(([name, amount]) => (amount === null ? [] : name));
   assertResourcesKnown(deps, names, spec.driver);
@@ -119,6 +120,10 @@ async function withDriverChosen(
   return { ...edit, driver };
 }
 
+function changesVariables({ environment, files = [] }: TaskEdit): boolean {
+  return environment !== undefined || secretUploadsOf({ files }).length > 0;
+}
+
 function changesDriver({ driver, image, driverOptions }: TaskEdit): boolean {
   return driver !== undefined || image !== undefined || driverOptions !== undefined;
 }
@@ -142,5 +147,7 @@ function resubmitted(
     deferred,
     ...checkedAs(spec),
     ...(step !== undefined && { step }),
+    // A step has all secrets of its run, also those that its type does not take.
+    ...(member?.step !== undefined && { within: [] }),
   });
 }

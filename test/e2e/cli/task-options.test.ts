@@ -110,8 +110,8 @@ describe("every field that REST takes has a flag", () => {
   const expected = Object.assign({}, ...Object.values(fields).map(([, shown]) => shown));
 
   it("and this test knows all of them", () => {
-    // The type is an argument. Keys, files, dependencies and arrays have their own tests.
-    const others = ["type", "key", "files", "uploads", ...groupFieldNames];
+    // The type is an argument. Keys, secrets, files, dependencies and arrays have their own tests.
+    const others = ["type", "key", "secrets", "files", "uploads", ...groupFieldNames];
     // So do -i, --here and -d, in test/e2e/streams. The other three have the next test.
     others.push("interactive", "here", "sealedEnvironment", "tty", "ports", "checkpointPaths");
     for (const { properties } of [SubmitBody, EditBody]) {

@@ -82,10 +82,19 @@ it("has each option of a submission and of an edit, in one section", () => {
   // The web UI has no terminal, so it cannot be the client that such a task waits for.
   const attached = ["interactive", "here"];
   expect(fieldsOf(optionNames)).toEqual(
-    without(SubmitBody, "type", "environment", "uploads", "key", "sealedEnvironment", ...attached),
+    without(
+      SubmitBody,
+      "type",
+      "environment",
+      "uploads",
+      "key",
+      "sealedEnvironment",
+      "secrets",
+      ...attached,
+    ),
   );
   expect(fieldsOf(editOptions)).toEqual(
-    without(EditBody, "environment", "uploads", "files", ...attached),
+    without(EditBody, "environment", "secrets", "uploads", "files", ...attached),
   );
   expect(sections.flatMap(({ names }) => names).toSorted()).toEqual(optionNames.toSorted());
 });

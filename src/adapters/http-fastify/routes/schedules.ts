@@ -31,11 +31,7 @@ import { loginOf } from "../../../core/rights/rights.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { toEditableTask } from "../../../core/schedule/cron-wrapper.ts";
 import { type ScheduleView, toDefinitionView } from "../../../core/schedule/view.ts";
-import {
-  type FileAuthor,
-  type FileReference,
-  sealedEnvironmentOf,
-} from "../../../core/spec/file-reference.ts";
+import { type FileAuthor, type FileReference } from "../../../core/spec/file-reference.ts";
 import type { ScheduleControl } from "../../../ports/control/schedules.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { readJsonBody } from "../body.ts";
@@ -77,13 +73,9 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
     const { schedule, ...saved } = await controlFor(request, control).editSchedule(
       request.params.name,
       (before) => {
-        const { isSealed, rest } = splitSealed(patchSchedule(toDefinitionView(before), patch));
-        return settingsOf(
-          control,
-          request,
-          rest,
-          isSealed ? sealedEnvironmentOf(before.task) : undefined,
-        );
+        const patched = patchSchedule(toDefinitionView(before), patch);
+        const { sealed, rest } = splitSealed(patched, patch, before.task.files);
+        return settingsOf(control, request, rest, sealed);
       },
       submitterOf(request),
     );
@@ -117,14 +109,14 @@ async function settingsOf(
   control: Deps["control"],
   request: FastifyRequest,
   body: unknown,
-  sealed?: FileReference,
+  sealed: readonly FileReference[] = [],
 ): Promise<ScheduleSettings> {
   const { definition, task, ...paused } = parseSchedule(body);
   const uploads = await allUploads(
     controlFor(request, control),
     (body as { readonly task: unknown }).task,
   );
-  const files = sealed ? [...uploads, sealed] : uploads;
+  const files = [...uploads, ...sealed];
   return { definition: { ...definition, task: { ...task, files } }, ...paused };
 }
 

@@ -81,6 +81,12 @@ const Template = Type.Object(
           "Set if it was saved with a `sealedEnvironment`. An edit keeps that; null removes it.",
       }),
     ),
+    secretNames: Type.Optional(
+      Type.Array(Type.String(), {
+        description:
+          "The names of the `secrets` that it was saved with. An edit keeps those that it does not replace, or set to null in `environment`.",
+      }),
+    ),
     cron: Type.Optional(
       Type.Boolean({
         description:

@@ -155,7 +155,7 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
     assertMayChange(actor, record.id, deps.replica.rows.ownerOf(record));
     return record.id;
   }
-  /** Like `own`, for a change that could use the owner's sealed environment. */
+  /** Like `own`, for a change that could use the owner's sealed environment or secrets. */
   async function editable(reference: string, edit: TaskEdit): Promise<TaskRecord> {
     const record = await deps.lookup.record(await own(reference));
     const owner = deps.replica.rows.ownerOf(record);

@@ -13,7 +13,7 @@ import {
   isPassed,
 } from "../../../core/rights/restriction.ts";
 import { driverWithin } from "../../../core/rights/rights.ts";
-import type { FileReference } from "../../../core/spec/file-reference.ts";
+import { type FileReference, secretNamesOf } from "../../../core/spec/file-reference.ts";
 import { uploadsOf } from "../../../core/spec/group-files.ts";
 import type { NotifyRule } from "../../../core/spec/notify-rule.ts";
 import type { TaskSpec } from "../../../core/spec/spec.ts";
@@ -85,6 +85,7 @@ async function assertSpecAllowed(deps: RestrictedInputDeps, rules: InputRules, s
     ...(driver !== undefined && driver !== driverWithin(spec.rights, implied) && { driver }),
     ...(notify && !isDefaultRule(deps, rules, notify) && { notify }),
     ...(chosen && { resources: chosen }),
+    secrets: Object.fromEntries(secretNamesOf(spec).map((name) => [name, ""])),
     files,
   });
   assertInputAllowed(rules, await storedArrayInput(deps, spec));

@@ -2,6 +2,7 @@ import { sameData } from "../../../core/compare.ts";
 import { memberEnvironment } from "../../../core/group/member-records.ts";
 import { hexOf } from "../../../core/ids.ts";
 import { type Manifest, type ManifestItem, shieldPrefix } from "../../../core/pack/report.ts";
+import { secretNamesOf } from "../../../core/spec/file-reference.ts";
 import { decodeCodes, itemCodes, type Pack } from "../../../core/spec/pack.ts";
 import type { Membership } from "../../../core/spec/progress.ts";
 import type { TaskSpec } from "../../../core/spec/spec.ts";
@@ -111,8 +112,9 @@ function planItem(
   };
   if (problem !== undefined) return { ...own, problem };
   const { BLANKET_ITEM: _item, BLANKET_INDEX: _index, ...others } = merged;
+  const fixed = [...plan.fixed, ...secretNamesOf(spec)];
   const changed = Object.entries(others).filter(
-    ([name, value]) => value !== plan.request.environment[name] && !plan.fixed.includes(name),
+    ([name, value]) => value !== plan.request.environment[name] && !fixed.includes(name),
   );
   return {
     ...own,

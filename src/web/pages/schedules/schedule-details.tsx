@@ -230,6 +230,7 @@ function Template({ schedule }: { readonly schedule: ScheduleView }) {
           ["Labels", lines(shownLabels(labels))],
           ["Directory", cwd],
           ["Environment", task.hasSealedEnvironment && "The owner’s, sealed"],
+          ["Secrets", task.secretNames?.join(", ")],
           ["Timeout", timeout === "0" ? "None" : timeout],
           ["Kill grace", killGraceText(task)],
           ["Checkpoint paths", checkpointPathsText(task)],

@@ -320,6 +320,7 @@ function Options({ task }: Props) {
           ["Key", codeOf(task.key)],
           ["Runs in", codeOf(task.cwd)],
           ["Environment", task.hasSealedEnvironment && "The submitter’s, sealed"],
+          ["Secrets", task.secretNames?.join(", ")],
           ["Stdin", codeOf(task.stdin)],
           ["Terminal", task.tty && "yes"],
           ["Ports", codeOf(task.ports.join(", "))],
