@@ -92,7 +92,7 @@ export async function enter(host: Host, runtime: Runtime, request: DriverRequest
 
 /** With accounts, every user can pass through the data directory, and reports are open to all. */
 async function letPass({ directory, taskUser }: Host): Promise<void> {
-  if (taskUser === undefined) return fs.chmod(directory, passable);
+  if (taskUser === undefined) return fs.chmod(directory, 0o700);
   await fs.chown(directory, -1, taskUser.groupId);
   await fs.chmod(directory, passable & 0o770);
 }

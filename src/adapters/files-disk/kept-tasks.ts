@@ -54,7 +54,7 @@ export function createKeptTasks(clock: Clock, directory: string, pack: Files["pa
   return {
     async keep(task) {
       try {
-        await mkdir(directory, { recursive: true });
+        await mkdir(directory, { recursive: true, mode: 0o700 });
         await keepFiles(task);
         const line = await zip(`${JSON.stringify(task)}\n`);
         // One at a time, so that no line follows a torn write.

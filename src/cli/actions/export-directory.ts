@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import { mkdir, open, rmdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { open, rmdir } from "node:fs/promises";
+import { join } from "node:path";
 
 import { readLines } from "../../archive/read-lines.ts";
 import { watchOmissions } from "../../archive/watch-omissions.ts";
@@ -8,7 +8,7 @@ import type { Client } from "../../client/client.ts";
 import type { ExportOptions } from "../../client/export-import.ts";
 import { lossText } from "../../client/files/download.ts";
 import { fetchArchive } from "../../client/files/fetch.ts";
-import { makeEmptyDirectory, saveFile } from "../../client/files/save-archive.ts";
+import { makeEmptyDirectory, savePrivateFile } from "../../client/files/save-archive.ts";
 import { archiveNameOf, isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError } from "../../core/errors.ts";
 import { isTaskId } from "../../core/ids.ts";
@@ -47,7 +47,7 @@ export async function exportDirectory(
   options: ExportOptions,
   directory: string,
 ): Promise<Exported> {
-  const isThere = await makeEmptyDirectory(directory);
+  const isThere = await makeEmptyDirectory(directory, 0o700);
   const progress = createProgress();
   const ask = async () => {
     const total = progress.isShown ? await countTasks(client, options) : undefined;
@@ -57,7 +57,7 @@ export async function exportDirectory(
     if (!isThere) await rmdir(directory);
     throw error;
   });
-  const list = await open(join(directory, tasksFile), "wx");
+  const list = await open(join(directory, tasksFile), "wx", 0o600);
   let [tasks, archives, incomplete] = [0, 0, 0];
   let reason: string | undefined;
   try {
@@ -124,9 +124,8 @@ async function saveUploads(
     assert(isSha256(sha256), `the upload ${path} of ${id} has an invalid hash`);
     const place = join(directory, uploadPathOf(sha256));
     if (existsSync(place)) continue;
-    await mkdir(dirname(place), { recursive: true });
     try {
-      await saveFile(() => client.exportUpload(id, sha256), place);
+      await savePrivateFile(() => client.exportUpload(id, sha256), place);
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
       say(harmless(`${shortId(id)}: left out the upload ${path}: ${error.message}`));
@@ -150,7 +149,7 @@ async function saveAttempts(
       const watch = watchOmissions();
       const observer = { ...createObserver(), onProgress: undefined };
       const ask = async () => watch.through(await fetchArchive(client, id, attempt, {}, observer));
-      await saveFile(ask, join(directory, name));
+      await savePrivateFile(ask, join(directory, name));
       archives += 1;
       const omissions = watch.result();
       sayOmissions(attempt === newest ? shortId(id) : `${shortId(id)}@${attempt}`, omissions);

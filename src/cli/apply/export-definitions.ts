@@ -1,10 +1,9 @@
 import { existsSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 
 import type { Client } from "../../client/client.ts";
-import { saveFile } from "../../client/files/save-archive.ts";
+import { savePrivateFile } from "../../client/files/save-archive.ts";
 import { isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError, errorKinds } from "../../core/errors.ts";
 import type { Definitions } from "../../core/named/applied-type.ts";
@@ -41,11 +40,13 @@ export async function exportDefinitions(
     assert(isSha256(sha256), `the upload ${path} has an invalid hash`);
     const place = join(directory, uploadPathOf(sha256));
     if (existsSync(place)) continue;
-    await mkdir(dirname(place), { recursive: true });
-    await saveFile(() => client.exportDefinitionUpload(sha256), place);
+    await savePrivateFile(() => client.exportDefinitionUpload(sha256), place);
   }
   const text = `${JSON.stringify({ types, typeSources, schedules, ...(pausedSchedules && { pausedSchedules }), ...(limits > 0 && { pools, pausedTypes }) }, undefined, 2)}\n`;
-  await saveFile(async () => Readable.from([Buffer.from(text)]), join(directory, definitionsFile));
+  await savePrivateFile(
+    async () => Readable.from([Buffer.from(text)]),
+    join(directory, definitionsFile),
+  );
   return { types: types.length, schedules: schedules.length, ...(limits > 0 && { limits }) };
 }
 

@@ -1,5 +1,7 @@
+import { fchmodSync, fstatSync } from "node:fs";
+
 import type { StatusView } from "../../contract/routes/operations.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { countText } from "../../present/count.ts";
 import { countUnfinished, exportDirectory } from "../actions/export-directory.ts";
@@ -64,6 +66,7 @@ export class Export extends Command {
     const leftBehind = flags.all ? 0 : await countUnfinished(client, options);
     if (args.dir === "-") {
       endWithoutReaders();
+      closeRedirectedOutput();
       await printChunks(await client.exportTasks(options));
       sayLeftBehind(leftBehind);
       sayNotExported(false);
@@ -84,6 +87,13 @@ export class Export extends Command {
       { incomplete },
     );
   }
+}
+
+/** The shell has created the file of `> FILE` with the usual mode. Another user's file keeps it. */
+function closeRedirectedOutput(): void {
+  const { fd } = process.stdout;
+  const file = fstatSync(fd);
+  if (file.isFile() && file.uid === process.geteuid?.()) orUndefined(() => fchmodSync(fd, 0o600));
 }
 
 function readSince(text: string | undefined): string | undefined {

@@ -19,10 +19,10 @@ export function isArchiveName(place: string): boolean {
 }
 
 /** Writes the file atomically. @throws COMMAND_INVALID, DOWNLOAD_FAILED */
-export async function saveFile(ask: Ask, path: string, flag = "DIR"): Promise<void> {
+export async function saveFile(ask: Ask, path: string, flag = "DIR", mode = 0o666): Promise<void> {
   // A random name cannot overwrite one of the user's files.
   const part = join(dirname(path), `.blanket-download-${crypto.randomUUID()}`);
-  const handle = await open(part, "wx").catch((error: unknown) => {
+  const handle = await open(part, "wx", mode).catch((error: unknown) => {
     throw unusable(path, error, flag);
   });
   try {
@@ -36,6 +36,12 @@ export async function saveFile(ask: Ask, path: string, flag = "DIR"): Promise<vo
     await rm(part, { force: true });
     throw failed(path, error);
   }
+}
+
+/** For a part of an export, which has the variables and files of everybody's tasks. */
+export async function savePrivateFile(ask: Ask, path: string): Promise<void> {
+  await makeDirectory(dirname(path), 0o700);
+  await saveFile(ask, path, "DIR", 0o600);
 }
 
 /**
@@ -106,11 +112,11 @@ export async function removeDownload(directory: string, wasThere: boolean): Prom
  * Returns whether the directory already existed.
  * @throws COMMAND_INVALID if it is not empty or cannot be created
  */
-export async function makeEmptyDirectory(directory: string): Promise<boolean> {
+export async function makeEmptyDirectory(directory: string, mode?: number): Promise<boolean> {
   let isThere: boolean;
   let names: readonly string[];
   try {
-    isThere = !(await makeDirectory(directory));
+    isThere = !(await makeDirectory(directory, mode));
     names = await readdir(directory);
   } catch (error) {
     throw unusable(directory, error);

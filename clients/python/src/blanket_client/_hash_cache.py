@@ -64,6 +64,7 @@ def _with_checksum(entry: Path, answer: bytes) -> bytes:
 def _remember(entry: Path, answer: str) -> None:
     for directory in reversed(entry.parents[:3]):
         directory.mkdir(0o700, parents=True, exist_ok=True)
+    entry.touch(0o600)
     entry.write_bytes(_with_checksum(entry, answer.encode()))
     if entry.name.endswith(CLEANING_SUFFIX):
         _clean(entry.parent)
