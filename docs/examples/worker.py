@@ -15,6 +15,8 @@ from urllib.parse import quote
 from urllib.request import Request, urlopen
 
 URL, TAGS = sys.argv[1:]
+TOKEN = os.environ.pop("BLANKET_TOKEN", "")  # Removed, so that the commands do not inherit it.
+HEADERS = {"Authorization": f"Bearer {TOKEN}"} if TOKEN else {}
 
 
 def call(method, path, body=None, retry_seconds=float("inf")):
@@ -23,7 +25,7 @@ def call(method, path, body=None, retry_seconds=float("inf")):
     since = time.monotonic()
     while True:
         try:
-            with urlopen(Request(URL + path, data, method=method), timeout=90) as response:
+            with urlopen(Request(URL + path, data, HEADERS, method=method), timeout=90) as response:
                 return response.read()
         except OSError as error:
             is_refused = isinstance(error, HTTPError) and error.code not in (429, 503)
@@ -71,4 +73,6 @@ while True:
                 work(Path(folder), log, **json.loads(claim))
     except HTTPError as error:
         print(error.read().decode(), file=sys.stderr)
+        if error.code in (401, 403):
+            sys.exit(1)
         worker = None  # The lease expired or the node restarted, so register again.

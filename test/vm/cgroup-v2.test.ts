@@ -28,7 +28,6 @@ const files = {
     searchPath: ["/usr/bin"],
     dataDirectory: "/var/lib/blanket",
     configFile: "/etc/blanket.toml",
-    localAccess: undefined,
   }),
   "/etc/systemd/system/blanket.service.d/console.conf": `[Service]\n${toConsole}`,
   "/etc/systemd/system/test.service": [

@@ -126,7 +126,7 @@ async function withRootNode<T>(
 /** The person exists only in the node's own mount namespace. */
 function startRootNode(directory: string, setting: string): Promise<BenchNode> {
   const config = join(directory, "config.toml");
-  writeFileSync(config, `local_access = "owner"\ntask_user = "nobody"\n${setting}`);
+  writeFileSync(config, `task_user = "nobody"\n${setting}`);
   const users = `${readFileSync("/etc/passwd", "utf8")}${person}:x:25000:25000::/:/bin/sh\n`;
   writeFileSync(join(directory, "passwd"), users);
   const wrapper = `#!/bin/sh

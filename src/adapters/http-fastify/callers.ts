@@ -18,6 +18,7 @@ import {
   isLocalToken,
   isOtherUser,
   isTrusted,
+  isUnmarkedProxy,
   localTokenRequired,
   type LocalPolicy,
   accountOf,
@@ -183,6 +184,7 @@ function withoutToken(door: Door, request: FastifyRequest, isLocal: boolean): Ca
 
 /** Undefined if the caller needs a token. */
 function localCaller({ local, control }: Door, request: FastifyRequest): Caller | undefined {
+  if (isUnmarkedProxy(local, request)) return undefined;
   const account = local.mode === "owner" ? accountOf(local, request) : undefined;
   if (!isTrusted(local, request)) return account === undefined ? undefined : loginOf(account);
   if (account !== undefined) return { kind: "local", account };

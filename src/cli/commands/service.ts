@@ -40,7 +40,7 @@ export class Service extends Command {
   static override summary = "Install a systemd service that runs a node.";
   static override description = [
     "Writes the unit for this installation to /etc/systemd/system/blanket.service, or with --user to ~/.config/systemd/user/blanket.service. It prints the commands that start the service. If a logout would harm tasks, it sets RemoveIPC=no for logind, or with --user turns on lingering, and says so.",
-    "The unit records the data directory, the config file, your current PATH, and other variables that the node uses, such as GPU masks and proxies. It sets local_access to owner, unless the config file sets that key. Put all other node settings in the config file. See docs/install.md#as-a-systemd-service.",
+    "The unit records the data directory, the config file, your current PATH, and other variables that the node uses, such as GPU masks and proxies. Put all other node settings in the config file. See docs/install.md#as-a-systemd-service.",
   ].join("\n\n");
   static override usage = "service install";
   static override examples = [
@@ -91,7 +91,7 @@ function homeOwner(): string | undefined {
 }
 
 function nextSteps(plan: ServicePlan, change: UnitChange) {
-  const { service, unitPath, isAccountMissing, hasAccounts } = plan;
+  const { service, unitPath, isAccountMissing } = plan;
   const isUser = service.account === undefined;
   const systemctl = isUser ? "systemctl --user" : "systemctl";
   const commands = [
@@ -107,10 +107,6 @@ function nextSteps(plan: ServicePlan, change: UnitChange) {
   const needsLingering = isUser && (owner === undefined || !lingers(owner));
   const lingering =
     "\nTo start it at boot and keep it running after you log out, enable lingering:\n\n    loginctl enable-linger\n";
-  const access =
-    service.localAccess === undefined || hasAccounts
-      ? ""
-      : `\nOnly ${isUser ? "you" : `user ${service.account}`} and root can call the node without a token. To admit other users, set local_group in the config file.\n`;
   const indented = commands.map((command) => `    ${command}\n`).join("");
-  return `${done} To start the service, run:\n\n${indented}${needsLingering ? lingering : ""}${access}`;
+  return `${done} To start the service, run:\n\n${indented}${needsLingering ? lingering : ""}`;
 }

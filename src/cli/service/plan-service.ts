@@ -108,7 +108,6 @@ function findFiles(options: ServiceOptions, environment: Environment, places: Pl
     inherited,
     leftOut: warnings,
     configFile: file?.path,
-    localAccess: file?.values["local_access"] === undefined ? ("owner" as const) : undefined,
     taskUser: typeof settings["task_user"] === "string" ? settings["task_user"] : undefined,
     hasAccounts: [settings["accounts"]].flat().some(Boolean),
     dataDirectory:

@@ -10,8 +10,6 @@ export interface Service {
   readonly dataDirectory: string | undefined;
   /** Undefined to let the node search for one. */
   readonly configFile: string | undefined;
-  /** Undefined if the config file sets it. */
-  readonly localAccess: "owner" | undefined;
   /** The variables of other programs that the node uses, such as a GPU mask. None is secret. */
   readonly inherited: Readonly<Record<string, string>>;
   /** Where the node writes the error that ends it. */
@@ -52,13 +50,12 @@ const awaitMounts = [
 const awaitMountsSecondsMax = 80;
 
 export function variablesOf(service: Service): Readonly<Record<string, string>> {
-  const { searchPath, dataDirectory, configFile, localAccess, errorFile } = service;
+  const { searchPath, dataDirectory, configFile, errorFile } = service;
   return {
     ...service.inherited,
     PATH: searchPath.join(":"),
     ...(dataDirectory && { BLANKET_DATA: dataDirectory }),
     ...(configFile && { BLANKET_CONFIG: configFile }),
-    ...(localAccess && { BLANKET_LOCAL_ACCESS: localAccess }),
     ...(errorFile && { BLANKET_ERROR_FILE: errorFile }),
     BLANKET_CGROUP_DELEGATED: "true",
   };

@@ -233,8 +233,8 @@ export const configFileSchema = Type.Object(
     }),
     local_access: text({
       description:
-        "The [local callers](security.md#local-callers) that need no access token: `all`, `owner` (the node's user, root and `local_group`) or `token` (none).",
-      unset: "`all`, or `owner` with `accounts`",
+        "The [local callers](security.md#local-callers) that need no access token: `owner` (the node's user, root and `local_group`), `all` or `token` (none).",
+      unset: "`owner`",
     }),
     local_group: text({
       description: 'A Unix group whose members need no token with `local_access = "owner"`.',

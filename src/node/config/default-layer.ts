@@ -56,7 +56,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     sge: undefined,
     allocations: {},
     insecure: false,
-    localAccess: "all",
+    localAccess: "owner",
     localGroup: undefined,
     taskUser: undefined,
     accounts: [],

@@ -54,15 +54,12 @@ export function resolveConfig(
     file: file === undefined ? {} : fileLayer(file, note),
     default: defaultLayer(environment, machine),
   });
-  // A unit from `service install` sets the variable, which is easy to overlook.
+  // An installed unit may set the variable, which is easy to overlook.
   if (settings.sources["localAccess"] === "environment" && file?.values["local_access"]) {
     note(`local_access in ${file.path} is ignored, because BLANKET_LOCAL_ACCESS is set`);
   }
-  const impliesOwner =
-    settings.accounts.length > 0 && settings.sources["localAccess"] === "default";
   const config: NodeConfig = {
     ...settings,
-    ...(impliesOwner && { localAccess: "owner" }),
     sleeps: sleepsOf(settings),
     configFile: file?.path,
     notes: [...notes, ...(file?.notes ?? [])],

@@ -36,13 +36,16 @@ export async function openLocalPolicy(
   };
   const tokenPath = join(dataDirectory, "local.token");
   try {
-    if (mode === "token") return { mode, ...users, tokenPath, token: await claimToken(tokenPath) };
-    await rm(tokenPath, { force: true });
+    if (mode === "all") {
+      await rm(tokenPath, { force: true });
+      return { mode, ...users };
+    }
+    const common = { ...users, tokenPath, token: await claimToken(tokenPath) };
+    if (mode === "token") return { mode, ...common };
+    return { mode, ...common, owners, nodeUser: (await users.userOf(nodeUserId)).name };
   } catch (error) {
     throw diskFault(error, tokenPath);
   }
-  if (mode === "all") return { mode, ...users };
-  return { mode, ...users, owners };
 }
 
 /** Replaces a token that is damaged, or that another user could have read or written. */

@@ -82,7 +82,7 @@ export async function findLocalUsers(
 function conflictWithAccounts(config: NodeConfig, nodeUserId: number): string | undefined {
   if (config.insecure) return "insecure lets anybody act as an admin; remove that flag or key";
   if (config.localAccess === "all")
-    return 'local_access = "all" makes every local user an admin; set it to "owner"';
+    return 'local_access = "all" makes every local user an admin; remove that key';
   if (config.taskUser === undefined)
     return "work that belongs to no person would run as root; set task_user to an unprivileged user";
   if (Object.keys(config.allocations).length > 0)

@@ -167,9 +167,8 @@ function portRule({ url, status: { node, network } }: OwnFacts, finding: Build):
 }
 
 function accessRule({ config }: OwnFacts, finding: Build): readonly Finding[] {
-  if (config["userId"] !== 0 || config["localAccess"] !== "all") return [];
-  const risk = config["taskUser"] ? "administer it, and so can its tasks" : "run commands as root";
-  const text = `the node runs as root with local_access = "all", so any local user can ${risk}; set local_access = "owner"`;
+  if (config["localAccess"] !== "all") return [];
+  const text = `with local_access = "all", every user and task on the node's machine is an admin, and so is everyone behind a proxy that adds no X-Forwarded-For; they can run commands, and read all tasks and the join token`;
   return [finding("note", "access", text)];
 }
 

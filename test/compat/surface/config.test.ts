@@ -141,7 +141,8 @@ async function expectSameConfig(environment: Readonly<Record<string, string>>): 
     return { ...config, typeDirectories };
   };
   const [before, after] = await Promise.all([resolve(release), resolve(current)]);
-  expect(after).toMatchObject(before);
+  const hasNewDefault = before.sources["localAccess"] === "default";
+  expect(after).toMatchObject({ ...before, ...(hasNewDefault && { localAccess: "owner" }) });
   return Object.keys(before.sources).filter((key) => before.sources[key] === "default");
 }
 

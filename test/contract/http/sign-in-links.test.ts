@@ -63,6 +63,7 @@ test("gives a person a token of their account, with their limits", async () => {
   const owners = { nodeUserId: 0 };
   const local = {
     mode: "owner",
+    token: "blanket_local_0",
     owners,
     accounts: { isListed: () => true, owners },
     userOf: async () => ({ userId: 1_001, name: "ada", groupIds: [] }),

@@ -101,10 +101,9 @@ test("the unit names the config file, and does not override its data directory",
   expect(out).not.toContain("BLANKET_DATA");
 });
 
-test("the unit restricts local access unless the config file decides it", async () => {
+test("the unit leaves local access to the node, and runs it as root for a task user", async () => {
   const home = await tempDirectory();
-  expect(install(home, ["--print"]).out).toContain("Environment=BLANKET_LOCAL_ACCESS=owner\n");
-  writeFileSync(join(home, "blanket.toml"), 'local_access = "token"\ntask_user = "nobody"\n');
+  writeFileSync(join(home, "blanket.toml"), 'task_user = "nobody"\n');
   const { out } = install(home, ["--print"]);
   expect(out).not.toContain("BLANKET_LOCAL_ACCESS");
   expect(out).toMatch(/User=root\n[^]*StateDirectoryMode=0711\n/);

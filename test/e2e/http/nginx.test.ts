@@ -42,7 +42,10 @@ function configuration(port: number): string {
         ${documented.replace("127.0.0.1:8773", `127.0.0.1:${node.port}`)}
         location /default/ { proxy_pass ${node.url}/; }
         location /moved/ { rewrite ^/moved(.*) /blanket$1 permanent; }
-        location /login/ { auth_basic team; auth_basic_user_file users; proxy_pass ${node.url}/; }
+        location /login/ {
+          auth_basic team; auth_basic_user_file users; proxy_pass ${node.url}/;
+          proxy_set_header Authorization "Bearer ${token}";
+        }
       }
     }`;
 }
@@ -50,6 +53,8 @@ function configuration(port: number): string {
 beforeAll(async () => {
   const program = join(await testTool("nginx"), "nginx");
   node = await startTestNode();
+  const made = await node.request("POST", "/token/", { name: "proxy", scope: "submit" });
+  ({ token } = (await made.json()) as { token: string });
   directory = mkdtempSync(join(tmpdir(), "blanket-nginx-"));
   const port = await freePort();
   origin = `http://127.0.0.1:${port}`;
@@ -59,8 +64,6 @@ beforeAll(async () => {
   const args = ["-p", directory, "-c", "nginx.conf", "-e", "error.log"];
   nginx = spawn(program, args, { stdio: "inherit" });
   await eventually("nginx listens", () => fetch(origin));
-  const made = await node.request("POST", "/token/", { name: "proxy", scope: "submit" });
-  ({ token } = (await made.json()) as { token: string });
 }, 300_000);
 
 afterAll(async () => {
@@ -165,7 +168,7 @@ test("wait, logs -f and events continue across a restart of the node", async () 
 test("nginx's own refusals are named", async () => {
   const blanket = (path: string, ...args: string[]) => createCli(origin + path).blanket(...args);
   const [large, moved, login] = await Promise.all([
-    blanket("/default", "submit", "echo_task", "-f", join(directory, "big.bin")),
+    blanket("/default", "submit", "echo_task", "-f", join(directory, "big.bin"), "--token", token),
     blanket("/moved", "ps"),
     blanket("/login", "ps"),
   ]);
@@ -195,7 +198,12 @@ async function endedTask(): Promise<string> {
 test("`exec` works as documented, and names a proxy that removes the upgrade", async () => {
   const exec = ["exec", await endedTask(), "--", "echo hello"];
   expect(await start(...exec).ended).toMatchObject({ code: 0, out: "hello\n" });
-  const { err } = await createCli(`${origin}/default`).blanket(...exec);
+  const { err } = await createCli(`${origin}/default`).blanket(
+    "exec",
+    "--token",
+    token,
+    ...exec.slice(1),
+  );
   expect(err).toMatch(/a proxy .*proxy_set_header Upgrade/s);
 });
 

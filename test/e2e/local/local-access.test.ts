@@ -77,7 +77,7 @@ describe("a node that runs as root", () => {
     node = await startTestNode({
       dataDirectory: join(base, "data"),
       cwd: base,
-      args: configure(""),
+      args: configure('local_access = "all"'),
     });
   });
 
@@ -87,10 +87,10 @@ describe("a node that runs as root", () => {
     execFileSync("userdel", ["-f", taskUser], { stdio: "ignore" });
   });
 
-  it("admits everyone by default, which doctor and the audit log show", async () => {
+  it("with all, admits everyone, which doctor and the audit log show", async () => {
     expect(await statusFor("nobody", "/token/", ...newToken)).toBe(201);
     await audited("POST /token/", { who: "local", user: "nobody", uid: 65_534 });
-    expect((await createCli(node.url).blanket("doctor")).out).toMatch(/note +access .*as root/);
+    expect((await createCli(node.url).blanket("doctor")).out).toMatch(/note +access .*every user/);
     fs.writeFileSync(join(base, "early"), "early");
     expect(await run("id -u", "-f", join(base, "early"))).toMatchObject({ out: "0\n" });
   });
@@ -108,9 +108,7 @@ describe("a node that runs as root", () => {
   });
 
   describe("with owner and a task user", () => {
-    beforeAll(() =>
-      restart(`local_access = "owner"\nlocal_group = "daemon"\ntask_user = "${taskUser}"`),
-    );
+    beforeAll(() => restart(`local_group = "daemon"\ntask_user = "${taskUser}"`));
 
     it("admits root and the group, and others only with a token or to health checks", async () => {
       const users = ["root", "daemon", "nobody", taskUser];
@@ -243,7 +241,7 @@ describe("a node that runs as root", () => {
     expect(await statusFor("root", "/task/", ...bearer(`${first}0`))).toBe(401);
     await restart('local_access = "token"');
     expect(await statusFor("nobody", "/task/", ...bearer(first))).toBe(200);
-    await restart('local_access = "owner"');
+    await restart('local_access = "all"');
     expect(await statusFor("nobody", "/task/", ...bearer(first))).toBe(401);
     expect(fs.existsSync(inData("local.token"))).toBe(false);
   });

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { isSameSecret } from "../../../core/access/credential.ts";
 import { isOwner, type Owners, type UnixUser } from "../../../core/access/local-access.ts";
-import { BlanketError } from "../../../core/errors.ts";
+import { assert, BlanketError } from "../../../core/errors.ts";
 import { originOf, isFromOwnMachine } from "../caller-address.ts";
 import { createOwnerLookup, type Connection } from "./socket-owner.ts";
 
@@ -17,6 +17,12 @@ declare module "fastify" {
   }
 }
 
+/** The token in the data directory, which gives the node's user a way in on every system. */
+interface LocalToken {
+  readonly token: string;
+  readonly tokenPath: string;
+}
+
 /** Decides which callers on the node's own machine need no access token. */
 export type LocalPolicy = {
   /** Never rejects. */
@@ -25,8 +31,8 @@ export type LocalPolicy = {
   readonly accounts?: { readonly isListed: (user: UnixUser) => boolean; readonly owners: Owners };
 } & (
   | { readonly mode: "all" }
-  | { readonly mode: "owner"; readonly owners: Owners }
-  | { readonly mode: "token"; readonly token: string; readonly tokenPath: string }
+  | ({ readonly mode: "owner"; readonly owners: Owners; readonly nodeUser: string } & LocalToken)
+  | ({ readonly mode: "token" } & LocalToken)
 );
 
 /** Sets `unixUser`. Add this hook before the one that admits callers. */
@@ -95,6 +101,15 @@ function needsOwner({ caller, method, routeOptions, query }: FastifyRequest): bo
   return routeOptions.url === "/whoami" || Object.hasOwn(query ?? {}, "mine");
 }
 
+/**
+ * Whether `owner` takes the request for that of a proxy, whose Unix user says nothing about its
+ * clients. By default, nginx adds no forwarding header, but speaks HTTP/1.0. Browsers, curl and
+ * HTTP libraries do not.
+ */
+export function isUnmarkedProxy(policy: LocalPolicy, { raw }: FastifyRequest): boolean {
+  return policy.mode === "owner" && raw.httpVersion === "1.0";
+}
+
 /** Whether a local caller has full rights without a token. An unknown user does not. */
 export function isTrusted(policy: LocalPolicy, { unixUser }: FastifyRequest): boolean {
   if (policy.mode !== "owner") return policy.mode === "all";
@@ -129,27 +144,30 @@ export function isOtherUser(
 
 /** Whether this is the token that the node keeps in its data directory. */
 export function isLocalToken(policy: LocalPolicy, text: string): boolean {
-  return policy.mode === "token" && isSameSecret(text, policy.token);
+  return policy.mode !== "all" && isSameSecret(text, policy.token);
 }
 
 export function localTokenRequired(policy: LocalPolicy, request: FastifyRequest): BlanketError {
+  return new BlanketError("TOKEN_REQUIRED", whyRefused(policy, request));
+}
+
+function whyRefused(policy: LocalPolicy, request: FastifyRequest): string {
   const pass = "pass it with --token or BLANKET_TOKEN";
-  if (policy.mode === "token") {
-    return new BlanketError(
-      "TOKEN_REQUIRED",
-      `this node has local_access = "token", so every request needs a token; the node's user can read one from ${policy.tokenPath}, and ${pass}.`,
-    );
-  }
-  const { unixUser } = request;
-  const who = unixUser === undefined ? "a caller of unknown user" : `user ${unixUser.name}`;
-  if (policy.accounts) {
-    return new BlanketError(
-      "TOKEN_REQUIRED",
-      `${who} is not listed in this node's accounts; ask an admin to add you, or get an access token and ${pass}.`,
-    );
-  }
-  return new BlanketError(
-    "TOKEN_REQUIRED",
-    `this node has local_access = "owner", so ${who} needs an access token; have the node's user or root create one with \`blanket token create\`, and ${pass}.`,
-  );
+  assert(policy.mode !== "all", "a node that admits every local user has refused one");
+  const readToken = `the node's user can read one from ${policy.tokenPath}, and ${pass}`;
+  if (policy.mode === "token")
+    return `this node has local_access = "token", so every request needs a token; ${readToken}.`;
+  if (isUnmarkedProxy(policy, request))
+    return `a request in HTTP/1.0 counts as one through a proxy, so it needs an access token; create one on the node's machine with \`blanket token create\`, and ${pass}.`;
+  const name = request.unixUser?.name;
+  if (name === undefined)
+    return `this node cannot find the Unix user of this connection, so the request needs a token; ${readToken}.`;
+  if (policy.accounts)
+    return `user ${name} is not listed in this node's accounts; ask an admin to add you, or get an access token and ${pass}.`;
+  const { nodeUser } = policy;
+  return [
+    `this node belongs to ${nodeUser}, so user ${name} needs an access token.`,
+    `Ask ${nodeUser} to run \`blanket token create --scope submit --user ${name}\`, and ${pass}.`,
+    "For a node of your own, run `blanket node --http 127.0.0.1:8783 --listen 127.0.0.1:0`, and set BLANKET_URL to the address that it prints.",
+  ].join(" ");
 }

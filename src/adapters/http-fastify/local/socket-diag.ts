@@ -1,4 +1,9 @@
+import { createRequire } from "node:module";
 import { endianness } from "node:os";
+
+import type * as Koffi from "koffi";
+
+import { orUndefined } from "../../../core/errors.ts";
 
 export interface RawEndpoint {
   /** 4 or 16 bytes, in network order. */
@@ -27,9 +32,9 @@ const reply = { state: 17, userId: 80, inode: 84, end: 88 };
  * Asks the kernel about one socket, however many there are: sock_diag(7). It answers during `send`.
  * @throws if koffi does not load
  */
-export async function loadSocketQuery(): Promise<SocketQuery | undefined> {
+export function loadSocketQuery(): SocketQuery | undefined {
   if (endianness() !== "LE") return undefined;
-  const library = (await import("koffi")).load(null);
+  const library = loadKoffi().load(null);
   const socket = library.func("int socket(int family, int type, int protocol)");
   const send = library.func("long send(int fd, void *bytes, size_t length, int flags)");
   const receive = library.func("long recv(int fd, void *bytes, size_t length, int flags)");
@@ -44,6 +49,13 @@ export async function loadSocketQuery(): Promise<SocketQuery | undefined> {
     close(file);
     return isAnswered ? userIdIn(answer) : undefined;
   };
+}
+
+/** The prebuilt addon takes half the memory without its wrapper, and a quarter of the time. */
+function loadKoffi(): typeof Koffi {
+  const load = createRequire(import.meta.url);
+  const addon: unknown = orUndefined(() => load(`@koromix/koffi-linux-${process.arch}`));
+  return (addon ?? load("koffi")) as typeof Koffi;
 }
 
 function encode(local: RawEndpoint, remote: RawEndpoint): Buffer {

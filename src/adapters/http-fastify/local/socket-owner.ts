@@ -3,6 +3,7 @@ import { isIPv4 } from "node:net";
 import { endianness } from "node:os";
 
 import { socketsBetween } from "../../../contract/proc/tcp-table.ts";
+import { orUndefined } from "../../../core/errors.ts";
 import { loadSocketQuery, type RawEndpoint, type SocketQuery } from "./socket-diag.ts";
 
 export interface Endpoint {
@@ -18,28 +19,20 @@ export interface Connection {
 
 /** The kernel writes the table page by page, and can skip a row while other sockets close. */
 const readsMax = 3;
-/**
- * Reading a table takes milliseconds, and longer with every socket. A direct query does not, but
- * its library takes several megabytes, which a node with few local callers saves.
- */
-const lookupsBeforeQueries = 32;
-/** Each page of a table takes a turn of the event loop, which adds up to minutes if that lags. */
-const patienceMs = 1_000;
 
-/** Returns a function that finds the user id of a connection's client, or undefined. */
+/**
+ * Returns a function that finds the user id of a connection's client, or undefined. It asks the
+ * kernel within the same turn of the event loop, because the server drops the request of a client
+ * that has half-closed as soon as it reads that. The tables serve where the kernel does not answer.
+ * Reading one takes milliseconds, and longer with every socket.
+ */
 export function createOwnerLookup(
-  readTable = (path: string): Promise<string> => readFile(path, "latin1"),
+  loadQuery = loadSocketQuery,
 ): (connection: Connection) => Promise<number | undefined> {
   const tables = ["/proc/net/tcp", "/proc/net/tcp6"].map((path) =>
-    sharedReader(() => readTable(path)),
+    sharedReader(() => readFile(path, "latin1")),
   );
-  let lookups = 0;
-  let query: Promise<SocketQuery | undefined> | undefined;
-
-  async function ask({ client, server }: Connection): Promise<number | undefined> {
-    query ??= loadSocketQuery().catch(() => undefined);
-    return (await query)?.(rawEndpoint(client), rawEndpoint(server));
-  }
+  let loaded: { readonly query: SocketQuery | undefined } | undefined;
 
   async function search(connection: Connection): Promise<number | undefined> {
     for (let reads = 0; reads < readsMax; reads += 1) {
@@ -52,14 +45,9 @@ export function createOwnerLookup(
   }
 
   return async (connection) => {
-    lookups += 1;
-    if (query !== undefined || lookups >= lookupsBeforeQueries)
-      return (await ask(connection)) ?? search(connection);
-    const searched = search(connection);
-    const { promise: asked, resolve } = Promise.withResolvers<number | undefined>();
-    const timer = setTimeout(() => resolve(ask(connection)), patienceMs);
-    const known = await Promise.race([searched, asked]).finally(() => clearTimeout(timer));
-    return known ?? searched;
+    loaded ??= { query: orUndefined(loadQuery) };
+    const { client, server } = connection;
+    return loaded.query?.(rawEndpoint(client), rawEndpoint(server)) ?? search(connection);
   };
 }
 

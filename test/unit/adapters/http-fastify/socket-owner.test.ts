@@ -38,26 +38,33 @@ test.each([["127.0.0.1", "127.0.0.1"], ["127.0.0.2", "127.0.0.2"], ...(hasIpv6 ?
     };
     const find = createOwnerLookup();
     expect(await find(connection)).toBe(process.geteuid());
-    const query = await loadSocketQuery();
+    const search = createOwnerLookup(() => undefined);
+    expect(await search(connection)).toBe(process.geteuid());
+    const query = loadSocketQuery();
     const [from, to] = [rawEndpoint(connection.client), rawEndpoint(connection.server)];
     expect(query(from, to)).toBe(process.geteuid());
     // These match only the listener, and nothing.
     expect(query(to, { ...from, port: 1 })).toBeUndefined();
     expect(query(from, { ...to, port: 1 })).toBeUndefined();
+    await once(client.end(), "finish");
+    expect(query(from, to)).toBe(process.geteuid());
+    expect(await search(connection)).toBe(process.geteuid());
     await once(client.destroy(), "close");
     expect(query(from, to)).toBeUndefined();
     expect(await find(connection)).toBeUndefined();
   },
 );
 
-test("a lookup does not wait for a table that is slow to read", async () => {
+test("a lookup reads the tables if koffi does not load", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");
   const client = connect(server.address().port, "127.0.0.1");
   onTestFinished(() => void client.destroy());
   await once(client, "connect");
-  const find = createOwnerLookup(() => new Promise(() => undefined));
+  const find = createOwnerLookup(() => {
+    throw new Error("no addon");
+  });
   const connection = { client: client.address(), server: server.address() };
   expect(await find(connection)).toBe(process.geteuid());
 });

@@ -102,7 +102,7 @@ describe("defaults", () => {
       acceptClusterTypes: true,
       readOnly: false,
       requestsPerSecondMax: 1_000,
-      localAccess: "all",
+      localAccess: "owner",
       accounts: [],
       stopTasks: false,
       configFile: undefined,
