@@ -24,12 +24,13 @@ const requestFlag = 1;
 const listening = 10;
 
 /** Offsets in a `nlmsghdr` that is followed by `inet_diag_req_v2`, or by `inet_diag_msg`. */
-const header = { type: 4, flags: 6 };
+const header = { type: 4, flags: 6, sequence: 8 };
 const request = { family: 16, protocol: 17, ports: 24, addresses: 28, cookie: 64, end: 72 };
 const reply = { state: 17, userId: 80, inode: 84, end: 88 };
 
 /**
  * Asks the kernel about one socket, however many there are: sock_diag(7). It answers during `send`.
+ * The netlink socket stays open, because opening one costs as much as a query.
  * @throws if koffi does not load
  */
 export function loadSocketQuery(): SocketQuery | undefined {
@@ -38,15 +39,20 @@ export function loadSocketQuery(): SocketQuery | undefined {
   const socket = library.func("int socket(int family, int type, int protocol)");
   const send = library.func("long send(int fd, void *bytes, size_t length, int flags)");
   const receive = library.func("long recv(int fd, void *bytes, size_t length, int flags)");
-  const close = library.func("int close(int fd)");
+  const file = socket(families.netlink, nonBlockingDatagrams | closeOnExec, protocols.sockDiag);
+  if (file < 0) return undefined;
+  const question = Buffer.alloc(request.end);
+  const answer = Buffer.alloc(reply.end);
+  let sequence = 0;
   return (local, remote) => {
-    const [question, answer] = [encode(local, remote), Buffer.alloc(reply.end)];
-    const file = socket(families.netlink, nonBlockingDatagrams | closeOnExec, protocols.sockDiag);
-    if (file < 0) return undefined;
+    sequence = (sequence + 1) >>> 0;
+    encode(question, local, remote);
+    question.writeUInt32LE(sequence, header.sequence);
     const isAnswered =
       send(file, question, request.end, 0) === request.end &&
-      receive(file, answer, reply.end, 0) === reply.end;
-    close(file);
+      receive(file, answer, reply.end, 0) === reply.end &&
+      // An answer to an earlier question could name another user.
+      answer.readUInt32LE(header.sequence) === sequence;
     return isAnswered ? userIdIn(answer) : undefined;
   };
 }
@@ -58,9 +64,9 @@ function loadKoffi(): typeof Koffi {
   return (addon ?? load("koffi")) as typeof Koffi;
 }
 
-function encode(local: RawEndpoint, remote: RawEndpoint): Buffer {
+function encode(bytes: Buffer, local: RawEndpoint, remote: RawEndpoint): void {
   // A cookie of all ones matches any socket.
-  const bytes = Buffer.alloc(request.end).fill(0xff, request.cookie);
+  bytes.fill(0).fill(0xff, request.cookie);
   bytes.writeUInt32LE(request.end);
   bytes.writeUInt16LE(diagByFamily, header.type);
   bytes.writeUInt16LE(requestFlag, header.flags);
@@ -70,7 +76,6 @@ function encode(local: RawEndpoint, remote: RawEndpoint): Buffer {
     bytes.writeUInt16BE(port, request.ports + 2 * index);
     address.copy(bytes, request.addresses + 16 * index);
   }
-  return bytes;
 }
 
 /**
