@@ -197,6 +197,19 @@ def test_the_typed_options_are_the_fields_of_a_submission(client):
     assert {"type", *_options.fields_of(dict.fromkeys(TaskOptions.__annotations__, {}))} == fields
 
 
+def test_a_secret_reaches_commands_and_calls_and_is_masked(client, monkeypatch):
+    monkeypatch.setenv("WORD", "carrot")
+    task = client.run('echo "$WORD ${#WORD}"', secrets=["WORD"]).wait()
+    assert (task.logs(), task.fields["secretNames"]) == ("*** 6\n", ["WORD"])
+    with Executor(python=sys.executable, secrets=["WORD"]) as pool:
+        assert pool.submit(lambda: len(os.environ["WORD"])).result() == 6
+    for name in ("NO_SUCH_WORD", "WORD=carrot", "carrot"):
+        with pytest.raises(BlanketError) as refusal:
+            client.run("true", secrets=[name])
+        assert refusal.value.code == "FIELD_INVALID"
+        assert "carrot" not in str(refusal.value)
+
+
 def test_a_mistyped_option_and_a_copied_memmap_are_named_at_once(caplog):
     for name in ("memroy", "mem_gb"):
         with pytest.raises(BlanketError, match="did you mean memory="):

@@ -98,6 +98,7 @@ class Client(Session):
         The options are `env`, `cpus`, `memory`, `gpus`, `pids`, and every field of `POST /task/`
         in snake case, such as `name`, `tags`, `timeout`, `retries`, `on_lost` and `after`.
         `here=True` runs the task in your directory and with your environment.
+        `secrets=["HF_TOKEN"]` passes that variable encrypted, and masks it in the task's logs.
         """
         name, own = read_type_file(type) if is_path(type) else (str(type), [])
         fields = with_caller(fields_of({"type": name, **options}))

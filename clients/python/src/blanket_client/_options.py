@@ -35,6 +35,7 @@ class CallOptions(TypedDict, total=False):
     labels: Mapping[str, str] | None
     env: Mapping[str, Any] | None
     environment: Mapping[str, Any] | None
+    secrets: Sequence[str] | Mapping[str, str] | None
     sealed_environment: Mapping[str, str] | None
     here: bool | None
     cwd: LocalPath | None
@@ -148,6 +149,17 @@ def word_of(value: Any) -> str:
     )
 
 
+def _secret_value(name: str) -> str:
+    """Reads a variable of this process. No error quotes what could be a value."""
+    if value := os.environ.get(name):
+        return value
+    if re.fullmatch(r"[A-Z_][A-Z\d_]*", name) and name not in os.environ.values():
+        problem = f"{name} is {'not set' if value is None else 'empty'}; set it in os.environ first."
+    else:
+        problem = "no variable in os.environ has that name and a value; pass only names."
+    raise BlanketError(f"secrets=: {problem}", "FIELD_INVALID", {"field": "secrets"})
+
+
 def fields_of(options: Mapping[str, Any]) -> Json:
     """Turns keyword arguments into the fields of a submission. The node checks their values."""
     fields = camel_case(options)
@@ -165,6 +177,9 @@ def fields_of(options: Mapping[str, Any]) -> Json:
             fields.setdefault("resources", {})[name] = fields.pop(name)
     if isinstance(fields.get("checkpointPaths"), str):
         fields["checkpointPaths"] = [fields["checkpointPaths"]]
+    if isinstance(secrets := fields.get("secrets"), str | list):
+        names = [secrets] if isinstance(secrets, str) else secrets
+        fields["secrets"] = {name: _secret_value(name) for name in map(str, names)}
     if isinstance(fields.get("array"), dict):
         fields["array"] = camel_case(fields["array"])
     return fields
