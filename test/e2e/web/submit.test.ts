@@ -121,6 +121,26 @@ test(
   },
 );
 
+test(
+  "a copy asks for the secrets, and keeps them out of the page",
+  smoke,
+  async ({ node, page }) => {
+    const environment = { DEFAULT_COMMAND: '[ "${#WORD}" = 6 ]' };
+    const task = await node.submit({ type: "bash_task", environment, secrets: { WORD: "pea" } });
+    await page.goto(`${node.url}/ui/submit?from=${task.id}`);
+    await page.getByRole("button", { name: "Submit" }).click();
+    await page.getByRole("alert").getByText("Enter the value of WORD").waitFor();
+    await page.getByLabel("WORD", { exact: true }).fill("carrot");
+    await page.getByText("--secret WORD").waitFor();
+    const kept = () => JSON.stringify([document.body.innerText, sessionStorage, localStorage]);
+    expect(await page.evaluate(kept)).not.toContain("carrot");
+    await page.keyboard.press("Enter");
+    const copy = await node.reaches(await submittedId(page), "SUCCESS");
+    expect(copy).toMatchObject({ secretNames: ["WORD"] });
+    await page.getByText("Secrets", { exact: true }).waitFor();
+  },
+);
+
 test("both commands agree on the other options", smoke, async ({ node, shell }) => {
   const { id } = await node.submit({ type: "echo_task" });
   const type = { name: "echo_task", variables: [], tags: [], defaults: {} };

@@ -42,6 +42,7 @@ export function blanketCommand(submission: Submission, { url }: Target): string 
       ? []
       : [flag("--url", url.slice(0, -1))]),
     ...variables.map((pair) => flag("-e", pair.join("="))),
+    ...Object.keys(submission.secrets ?? {}).map((name) => flag("--secret", name)),
     ...[...paths].map((path) => flag("-f", fileWord(path))),
     ...given.flatMap(({ name, value, words }) => {
       const long = `--${value === false ? "no-" : ""}${options[name].flag}`;
@@ -64,11 +65,12 @@ function flag(name: string, value: string): string {
   return `${name}${value.startsWith("-") ? "=" : " "}${shellWord(value)}`;
 }
 
-/** Undefined if a file's path has `=`, which curl cannot put into the name of a part. */
+/** Undefined if it would show a secret, or if a file's path has `=`, which curl cannot put into the name of a part. */
 export function curlCommand(
   submission: Submission,
   { url, needsToken }: Target,
 ): string | undefined {
+  if (submission.secrets) return undefined;
   const json = JSON.stringify(bodyOf(submission));
   const parts = submission.uploads.filter((upload) => "content" in upload);
   if (parts.some(({ path }) => path.includes("="))) return undefined;

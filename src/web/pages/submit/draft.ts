@@ -26,6 +26,8 @@ export interface Draft {
   readonly options: Texts;
   /** The variables whose values the node masked in the task that this draft copies. */
   readonly hidden: ReadonlySet<string>;
+  /** The secrets of the task that this draft copies. A stored draft never has their values. */
+  readonly secrets?: Readonly<Record<string, string>>;
   /** Set for the copy of an array, whose items the node does not report. */
   readonly needsItems?: boolean;
 }
@@ -47,7 +49,7 @@ export function draftOf(
   const [values, hidden] = [new Map<string, string>(), new Set<string>()];
   const extras: VariableRow[] = [];
   for (const [name, shown] of Object.entries(task.defaultEnv)) {
-    if (isBlankets(name, task)) continue;
+    if (isBlankets(name, task) || task.secretNames?.includes(name)) continue;
     const variable = type?.variables.find((each) => each.name === name);
     if (isMasked(shown)) hidden.add(name);
     const value = shown === masked ? "" : shown;
@@ -61,7 +63,10 @@ export function draftOf(
     ([name, text]) => text !== type?.defaults[name as OptionName],
   );
   const needsItems = hasItems(task);
-  return { values, extras, uploads, options: Object.fromEntries(own), hidden, needsItems };
+  const secrets =
+    task.secretNames && Object.fromEntries(task.secretNames.map((name) => [name, ""]));
+  const options = Object.fromEntries(own);
+  return { values, extras, uploads, options, hidden, needsItems, ...(secrets && { secrets }) };
 }
 
 function hasItems({ group }: TaskView): boolean {

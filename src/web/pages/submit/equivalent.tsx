@@ -23,7 +23,11 @@ export function Equivalent({ submission }: { readonly submission: Submission }) 
         <section class="field" aria-label="curl command">
           <small>REST API</small>
           {curl === undefined ? (
-            <small>curl cannot upload a file with = in its path.</small>
+            <small>
+              {submission.secrets
+                ? "A curl command would show the secrets."
+                : "curl cannot upload a file with = in its path."}
+            </small>
           ) : (
             <Command text={curl} />
           )}

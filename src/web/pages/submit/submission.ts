@@ -9,6 +9,7 @@ import { type Draft, type Upload } from "./draft.ts";
 export interface Submission {
   readonly type: string;
   readonly environment: Readonly<Record<string, string>>;
+  readonly secrets?: Readonly<Record<string, string>>;
   readonly options: readonly {
     readonly name: OptionName;
     readonly value: unknown;
@@ -45,7 +46,24 @@ export function submissionOf(draft: Draft, type: FormType): Submission {
       `The value of ${hidden} is hidden, so it was not copied. Enter it again.`;
   }
   const environment = environmentOf(draft, type, problems);
-  return { type: type.name, environment, options: read, uploads: draft.uploads, problems };
+  const { secrets, uploads } = draft;
+  for (const [name, value] of Object.entries(secrets ?? {})) {
+    if (value === "")
+      problems[secretField(name)] = `Enter the value of ${name}, or retry the original.`;
+  }
+  return {
+    type: type.name,
+    environment,
+    ...(secrets && { secrets }),
+    options: read,
+    uploads,
+    problems,
+  };
+}
+
+/** The key of a secret's problem. */
+export function secretField(name: string): string {
+  return `secret ${name}`;
 }
 
 function environmentOf(
@@ -79,10 +97,17 @@ function environmentOf(
 }
 
 /** The JSON of `POST /task/`. Files from this device go beside it, as parts. */
-export function bodyOf({ type, environment, options: given, uploads }: Submission): object {
+export function bodyOf({
+  type,
+  environment,
+  secrets,
+  options: given,
+  uploads,
+}: Submission): object {
   const body = {
     type,
     ...(Object.keys(environment).length > 0 && { environment }),
+    ...(secrets && { secrets }),
     ...nested(given),
   };
   const stored = uploads.flatMap((upload) => {

@@ -11,7 +11,8 @@ import { Icon } from "../../ui/icon.tsx";
 import { allowedFor } from "./allowed.ts";
 import type { Draft } from "./draft.ts";
 import { Equivalent } from "./equivalent.tsx";
-import { submissionOf } from "./submission.ts";
+import { Secrets } from "./secrets.tsx";
+import { submissionOf, secretField } from "./submission.ts";
 import { Uploads } from "./uploads.tsx";
 import { type KeptDraft, useKeptDraft } from "./use-kept-draft.ts";
 import { type Refusal, useSubmit } from "./use-submit.ts";
@@ -78,6 +79,7 @@ export function SubmitForm({ types, typeName, onType, initial, draftName }: Form
             }}
           />
           <Variables {...part} />
+          <Secrets {...part} />
           <Uploads {...part} />
         </div>
         <Options {...part} />
@@ -180,7 +182,8 @@ function OtherProblems({
   readonly part: PartProps;
 }) {
   const variables = [...type.variables, ...draft.extras].map(({ name }) => `$${name.trim()}`);
-  const fields = new Set(["type", "files", ...optionNames, ...variables]);
+  const secrets = Object.keys(draft.secrets ?? {}).map(secretField);
+  const fields = new Set(["type", "files", ...optionNames, ...variables, ...secrets]);
   const problems = Object.entries(refusal.problems);
   const text =
     problems.length === 0
