@@ -102,3 +102,21 @@ test("two nodes of the release and one of this version compute the same records"
   await expect.poll(versions, poll).toBe(1);
   for (const node of nodes) await expectNoRejectedData(node);
 });
+
+test("a task or schedule with secrets is refused beside a live node of the release", async () => {
+  const nodes = await startTestCluster([
+    { name: "rabbit", program: [release.launcher] },
+    { name: "otter", program: [current.launcher] },
+    { name: "badger", program: [current.launcher] },
+  ]);
+  onTestFinished(() => Promise.all(nodes.map((node) => node.dispose())));
+  const [rabbit, , badger] = nodes;
+  const task = script("true", { secrets: { WORD: "carrot" } });
+  for (const response of [
+    await badger.request("POST", "/task/", task),
+    await badger.request("PUT", "/schedule/tick", { when: "@daily", task }),
+  ])
+    expect(await response.json()).toMatchObject({ code: "FEATURE_UNSUPPORTED" });
+  expect((await rabbit.request("POST", "/task/", task)).status).toBe(400);
+  expect(await call(badger, "GET", "/task/")).toEqual([]);
+});

@@ -8,7 +8,7 @@ export function configuredDriver({ driver }: Needs): string | undefined {
   return driver === keeperDriverName ? undefined : driver;
 }
 
-export const takesNoSecrets = "it cannot pass the secrets of this task type";
+export const takesNoSecrets = "it cannot pass the task's secrets";
 
 export function describeDriverProblem(driver: string, problem: string, node?: string): string {
   const name = node === undefined ? `its driver ${driver}` : `the driver ${driver} on ${node}`;

@@ -21,7 +21,7 @@ needs("python3");
 
 const type = `driver = "lab"
 secrets = ["KEY"]
-command = 'echo "one $KEY"; until [ -e go ]; do sleep 0.05; done; echo "two $KEY"; exit 3'
+command = 'echo "one $KEY"; until [ -e go ]; do sleep 0.05; done; echo "two $KEY $OWN"; exit 3'
 `;
 
 function configFor(url: string): string {
@@ -64,8 +64,11 @@ test("a task survives the death of the plug-in and of the daemon", async () => {
   expect(await get("/metrics")).toContain('blanket_plugin_up{plugin="broken"} 0');
   expect(await get("/config/")).not.toContain(agentToken);
 
+  const refused = await node.submit({ type: "echo_task", driver: "broken", secrets: { A: "b" } });
+  expect((await cli.blanket("why", refused.id)).out).toContain("cannot pass the task's secrets");
+
   await node.request("PUT", "/secret/KEY", { value: "hunter2-hunter2" });
-  const { id } = await node.submit({ type: "remote" });
+  const { id } = await node.submit({ type: "remote", secrets: { OWN: "carrot" } });
   const log = () => get(`/task/${id}/log`);
   await eventually("it has printed", async () => (await log()).includes("one"));
   process.kill(first, "SIGKILL");
@@ -77,5 +80,5 @@ test("a task survives the death of the plug-in and of the daemon", async () => {
   writeFileSync(join(node.dataDirectory, "results", id, "go"), "");
   node = await node.restart();
   expect(await node.reaches(id, "ERROR", "LOST")).toMatchObject({ exitCode: 3, attempt: 1 });
-  expect(await cli.output("logs", id)).toBe("one ***\ntwo ***\n");
+  expect(await cli.output("logs", id)).toBe("one ***\ntwo *** ***\n");
 });
