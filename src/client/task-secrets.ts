@@ -14,9 +14,11 @@ export function withSecretValues<T extends { readonly secrets?: unknown }>(
     return { ...rest, ...(secrets !== undefined && { secrets: secrets as Values }) };
   // A browser has no process.
   const { process } = globalThis as { readonly process?: { readonly env: Partial<Values> } };
-  const refuse = (problem: string) =>
-    new BlanketError("FIELD_INVALID", `secrets: ${problem}`, { field: "secrets" });
-  return { ...rest, secrets: readSecrets(secrets.map(String), process?.env ?? {}, refuse) };
+  return { ...rest, secrets: readSecrets(secrets.map(String), process?.env ?? {}, invalidSecret) };
+}
+
+function invalidSecret(problem: string): BlanketError {
+  return new BlanketError("FIELD_INVALID", `secrets: ${problem}`, { field: "secrets" });
 }
 
 /** Looks up each name in `environment`. No error quotes what could be a value. */

@@ -73,9 +73,12 @@ export function readNewTask(
 /** @throws COMMAND_INVALID */
 export function readSecretFlag(names: readonly string[] | undefined): Pick<NewTask, "secrets"> {
   if (names === undefined) return {};
-  const refuse = (problem: string) =>
-    new BlanketError("COMMAND_INVALID", `--secret: ${problem}`, { flag: "--secret" });
-  return { secrets: readSecrets(names, process.env, refuse) };
+  return { secrets: readSecrets(names, process.env, invalidSecret) };
+}
+
+/** Unlike `invalidFlag`, it does not quote the argument. */
+function invalidSecret(problem: string): BlanketError {
+  return new BlanketError("COMMAND_INVALID", `--secret: ${problem}`, { flag: "--secret" });
 }
 
 /**

@@ -157,9 +157,9 @@ function checkedType(
     throw typeInvalid(entry);
   }
   if (entry.missingSecrets !== undefined) {
-    const { name: type, missingSecrets: secrets } = entry;
-    const message = `${describeMissingSecrets(type, secrets)}.`;
-    throw new BlanketError("SECRET_MISSING", message, { type, secrets });
+    const { name: type, missingSecrets } = entry;
+    const message = `${describeMissingSecrets(type, missingSecrets)}.`;
+    throw new BlanketError("SECRET_MISSING", message, { type, secrets: missingSecrets });
   }
   const work =
     step === undefined ? undefined : entry.type.steps?.find(({ name }) => name === step)?.work;

@@ -124,10 +124,10 @@ test(
 test(
   "a copy asks for the secrets, and keeps them out of the page",
   smoke,
-  async ({ node, page }) => {
+  async ({ node, open }) => {
     const environment = { DEFAULT_COMMAND: '[ "${#WORD}" = 6 ]' };
     const task = await node.submit({ type: "bash_task", environment, secrets: { WORD: "pea" } });
-    await page.goto(`${node.url}/ui/submit?from=${task.id}`);
+    const page = await open(`submit?from=${task.id}`);
     await page.getByRole("button", { name: "Submit" }).click();
     await page.getByRole("alert").getByText("Enter the value of WORD").waitFor();
     await page.getByLabel("WORD", { exact: true }).fill("carrot");

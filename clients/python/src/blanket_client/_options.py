@@ -154,7 +154,9 @@ def _secret_value(name: str) -> str:
     if value := os.environ.get(name):
         return value
     if re.fullmatch(r"[A-Z_][A-Z\d_]*", name) and name not in os.environ.values():
-        problem = f"{name} is {'not set' if value is None else 'empty'}; set it in os.environ first."
+        problem = (
+            f"{name} is {'not set' if value is None else 'empty'}; set it in os.environ first."
+        )
     else:
         problem = "no variable in os.environ has that name and a value; pass only names."
     raise BlanketError(f"secrets=: {problem}", "FIELD_INVALID", {"field": "secrets"})

@@ -49,7 +49,7 @@ export function draftOf(
   const [values, hidden] = [new Map<string, string>(), new Set<string>()];
   const extras: VariableRow[] = [];
   for (const [name, shown] of Object.entries(task.defaultEnv)) {
-    if (isBlankets(name, task) || task.secretNames?.includes(name)) continue;
+    if (!isCopied(name, task)) continue;
     const variable = type?.variables.find((each) => each.name === name);
     if (isMasked(shown)) hidden.add(name);
     const value = shown === masked ? "" : shown;
@@ -63,10 +63,17 @@ export function draftOf(
     ([name, text]) => text !== type?.defaults[name as OptionName],
   );
   const needsItems = hasItems(task);
-  const secrets =
-    task.secretNames && Object.fromEntries(task.secretNames.map((name) => [name, ""]));
   const options = Object.fromEntries(own);
-  return { values, extras, uploads, options, hidden, needsItems, ...(secrets && { secrets }) };
+  return { values, extras, uploads, options, hidden, needsItems, ...emptySecrets(task) };
+}
+
+function emptySecrets({ secretNames }: TaskView): Pick<Draft, "secrets"> {
+  if (secretNames === undefined) return {};
+  return { secrets: Object.fromEntries(secretNames.map((name) => [name, ""])) };
+}
+
+function isCopied(name: string, task: TaskView): boolean {
+  return !isBlankets(name, task) && !task.secretNames?.includes(name);
 }
 
 function hasItems({ group }: TaskView): boolean {
