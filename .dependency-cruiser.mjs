@@ -288,7 +288,10 @@ export default {
       name: "web-imports-only-the-portable-files-of-client",
       severity: "error",
       from: { path: "^src/web/" },
-      to: { path: "^src/client/", pathNot: "^src/client/(event-reader|api/endpoint)\\.ts$" },
+      to: {
+        path: "^src/client/",
+        pathNot: "^src/client/(event-reader|api/endpoint|uploads/(patterns|selection))\\.ts$",
+      },
     },
     {
       // Schemas would slow the start of the CLI, and grow the web UI's bundle.

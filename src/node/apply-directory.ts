@@ -5,6 +5,7 @@ import { basename, dirname, join } from "node:path";
 
 import { writeSynced } from "../adapters/identity-libp2p/data-file.ts";
 import { bundleFiles, type BundlePart } from "../archive/bundle.ts";
+import { createIncludeFilter } from "../archive/include-filter.ts";
 import { syncPath } from "../archive/sync-path.ts";
 import { timetable } from "../calendar/calendar.ts";
 import { typeFilesBelow } from "../config/task-type/files-below.ts";
@@ -119,7 +120,8 @@ async function checkFile(state: State, path: string): Promise<void> {
   const source = readTypeSource(path, timetable);
   const problems = source.problems.map((problem) => placedProblem(basename(path), problem));
   if (problems.length > 0) throw new BlanketError("TYPE_INVALID", problems.join(" "));
-  const includes = await includesOf(source);
+  const filter = createIncludeFilter(dirname(path));
+  const includes = await includesOf(source, filter);
   const stamp = JSON.stringify([
     source.toml,
     [...includes].map(([to, from]) => [to, stampOf(from)]),
@@ -128,6 +130,7 @@ async function checkFile(state: State, path: string): Promise<void> {
   // A file that is being written may be valid but incomplete, so it must be the same at two checks.
   if (seen?.stamp !== stamp) state.seen.set(path, { stamp, isDone: false });
   else if (!seen.isDone) {
+    for (const notice of filter.notices(includes)) state.log.warn(notice);
     if (seen.failure && state.clock.monotonic() < seen.failure.retryAt) throw seen.failure.error;
     await applyIfNew(state, source, includes).catch((error: unknown) => {
       seen.failure = { error, retryAt: state.clock.monotonic() + retryMs };

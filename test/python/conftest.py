@@ -33,6 +33,7 @@ def nodes(tmp_path_factory):
         PATH=f"{root}/bare/bin:{os.environ['PATH']}",
         XDG_CACHE_HOME=f"{root}/cache",
         XDG_CONFIG_HOME=f"{root}/config",
+        XDG_STATE_HOME=f"{root}/state",
         UV_CACHE_DIR=f"{root}/uv",
         UV_CONFIG_FILE=f"{root}/uv.toml",
         UV_OFFLINE="1",

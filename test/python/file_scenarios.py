@@ -40,7 +40,9 @@ REPOSITORY = "put v1 a b; git init -q; git add .; git commit -qm one"
 COMMIT = "put task a; git commit -qam task"
 COMMITTED = {"a": "task", "a.~1~": "v1", "b": "v1", ".git": "task one"}
 UNCHANGED = {"a": "v1", "b": "v1", ".git": "one"}
-NO_RECORD = "Python keeps no record of what its downloads wrote"
+WITH_GIT = [".", ".git"]
+BACKUPS = "Python keeps a backup of every file that it replaces"
+NO_RECORD = "Python keeps no record of its downloads to another directory"
 
 SCENARIOS = [
     Scenario(
@@ -113,8 +115,33 @@ SCENARIOS = [
         task="put task src/ignored outside",
         user="put mine outside",
         expected={"src/a": "v1", "src/.blanketignore": "ignored"}
-        | {"src/ignored": "task", "src/ignored.~1~": "v1"}
+        | {"src/ignored": "v1", "src/ignored.~task~": "task"}
         | {"outside": "task", "outside.~1~": "mine"},
+        told=("conflict: the task did not get your",),
+    ),
+    Scenario(
+        "the task writes files that Git kept here",
+        before=f"{REPOSITORY}; put runs/ .gitignore; put 101 runs/model; put key .env d/.env",
+        task="put 1 runs/model runs/new .env; rm -r d; put 1 d; git init -q",
+        expected=UNCHANGED
+        | {".gitignore": "runs/", "runs/model": "101", "runs/model.~task~": "1", "runs/new": "1"}
+        | {".env": "key", ".env.~task~": "1", "d/.env": "key", "d.~task~": "1"},
+        told=("conflict: the task did not get your", "not sending .env, .git/, d/.env, runs/"),
+    ),
+    Scenario(
+        "ignored results are the next run's inputs",
+        before=f"{REPOSITORY}; put runs/ .gitignore; put mine runs/notes",
+        task="test ! -e runs/notes; put $(cat runs/a/model || :)$RUN runs/a/model",
+        runs=3,
+        expected=UNCHANGED | {".gitignore": "runs/", "runs/notes": "mine", "runs/a/model": "123"},
+        in_python=Difference(BACKUPS, {"runs/a/model.~1~": "1", "runs/a/model.~2~": "12"}),
+    ),
+    Scenario(
+        "a named path is an input although Git ignores it",
+        before=f"{REPOSITORY}; put runs/ .gitignore; put 101 runs/model",
+        files=[".", "runs"],
+        task="put 102 runs/model",
+        expected=UNCHANGED | {".gitignore": "runs/", "runs/model": "102", "runs/model.~1~": "101"},
     ),
     Scenario(
         "a second run in place",
@@ -122,7 +149,7 @@ SCENARIOS = [
         task="put $RUN model",
         runs=2,
         expected={"a": "v1", "model": "2"},
-        in_python=Difference(NO_RECORD, {"model.~1~": "1"}),
+        in_python=Difference(BACKUPS, {"model.~1~": "1"}),
     ),
     Scenario(
         "four runs to one directory",
@@ -181,6 +208,7 @@ SCENARIOS = [
     Scenario(
         "the user commits",
         before=REPOSITORY,
+        files=WITH_GIT,
         task="git status",
         user="put mine a; git commit -qam mine; git gc -q",
         expected={"a": "mine", "b": "v1", ".git": "mine one"},
@@ -188,6 +216,7 @@ SCENARIOS = [
     Scenario(
         "the task commits while the user runs git status",
         before=REPOSITORY,
+        files=WITH_GIT,
         task=f"{COMMIT}; git gc -q",
         user="touch -t 202001010000 b; git status",
         expected=COMMITTED,
@@ -196,6 +225,7 @@ SCENARIOS = [
     Scenario(
         "both commit",
         before=REPOSITORY,
+        files=WITH_GIT,
         task=COMMIT,
         user="git commit -qm mine --allow-empty",
         expected=COMMITTED | {".git": "mine one"},
@@ -204,6 +234,7 @@ SCENARIOS = [
     Scenario(
         "the task makes a new repository",
         before=REPOSITORY,
+        files=WITH_GIT,
         task="rm -rf .git; git init -q",
         expected=UNCHANGED,
         told=(".git",),
@@ -211,6 +242,7 @@ SCENARIOS = [
     Scenario(
         "the task damages a Git object",
         before=REPOSITORY,
+        files=WITH_GIT,
         task="object=$(find .git/objects -type f | head -n 1); chmod u+w $object; : >$object",
         expected=UNCHANGED,
         told=(".git/objects",),
@@ -218,6 +250,7 @@ SCENARIOS = [
     Scenario(
         "only the changes of a task that commits",
         before=REPOSITORY,
+        files=WITH_GIT,
         task=COMMIT,
         changed=True,
         expected=COMMITTED,
@@ -245,6 +278,7 @@ SCENARIOS = [
     Scenario(
         "a repository in the download directory",
         before=REPOSITORY,
+        files=WITH_GIT,
         task="git commit -qm run$RUN --allow-empty",
         get="out",
         runs=2,

@@ -271,7 +271,7 @@ def test_results_do_not_nest_however_the_task_is_found(either_node, caplog, opti
 
 def test_a_new_repository_does_not_erase_the_users(either_node):
     sh(f"git init -q; {GIT} commit -qm one --allow-empty")
-    either_node.run("rm -rf .git; git init -q", files=".").wait().download(".")
+    either_node.run("rm -rf .git; git init -q", files=[".", ".git"]).wait().download(".")
     assert sh("for one in .git*; do git --git-dir $one log --all --format=%s; done") == "one\n"
 
 
@@ -297,7 +297,9 @@ def test_an_index_is_compared_without_its_stat_cache(hash, version):
 def test_a_repository_is_updated_whole_or_not_at_all(client, caplog):
     write({"a": "v1"})
     sh(f"git init -q; git add .; {GIT} commit -qm one")
-    task = client.run(f"echo v2 > a; {GIT} commit -qam task; {GIT} gc -q", files=["."]).wait()
+    task = client.run(
+        f"echo v2 > a; {GIT} commit -qam task; {GIT} gc -q", files=[".", ".git"]
+    ).wait()
     client.task(task.id).download(".")
     task.download(".", changed=True)
     assert sh("git fsck && git log --all --format=%s") == "one\n"

@@ -1,5 +1,6 @@
 """The CLI and the package merge downloads with separate code, which must agree."""
 
+import json
 import os
 import re
 import shlex
@@ -7,7 +8,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
+import tomllib
 
+from blanket_client import BlanketError, Executor
 from file_scenarios import SCENARIOS
 from support import BLANKET
 
@@ -54,8 +57,7 @@ def judge(scenario, expected, messages):
 
 
 @each_scenario
-def test_cli(scenario, tmp_path_factory, monkeypatch):
-    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
+def test_cli(scenario):
     flags = [word for path in scenario.files for word in ("-f", path)]
     flags += [f"--exclude={pattern}" for pattern in scenario.exclude]
     if scenario.changed:
@@ -74,3 +76,59 @@ def test_python(scenario, client, caplog):
         task.download(directory, changed=scenario.changed, exclude=scenario.exclude)
     tree = scenario.expected | (scenario.in_python.paths if scenario.in_python else {})
     judge(scenario, {path: text for path, text in tree.items() if text is not None}, caplog.text)
+
+
+UPLOADS = tomllib.loads((Path(__file__).parents[1] / "support/upload-scenarios.toml").read_text())
+LIST = r"find . -type f ! -name 'blanket.*' ! -name .gitignore -printf '%P\0'"
+
+
+@pytest.mark.parametrize("case", UPLOADS["case"], ids=lambda one: one["name"])
+def test_upload(case, client, caplog, monkeypatch, tmp_path):
+    monkeypatch.setenv("GIT_CONFIG_GLOBAL", str(tmp_path / "gitconfig"))
+    monkeypatch.setenv("GIT_CONFIG_NOSYSTEM", "1")
+    subprocess.run(["sh", "-c", UPLOADS["prelude"] + case["before"]], check=True)
+    monkeypatch.chdir(case.get("cwd", "p"))
+    for name, value in case.get("env", {}).items():
+        monkeypatch.setenv(name, value)
+    if case.get("without_git"):
+        monkeypatch.setenv("PATH", str(tmp_path))
+    words = [word.partition(":") for word in case.get("files", ["."])]
+    options = {
+        "files": {path: to or path for path, _, to in words},
+        "gitignore": case.get("gitignore"),
+    }
+    if case.get("refused"):
+        with pytest.raises(BlanketError) as refusal:
+            client.run(LIST, **options)
+        assert refusal.value.code == "UPLOAD_INVALID"
+        messages = str(refusal.value)
+    else:
+        assert sorted(client.run(LIST, **options).wait().logs().split("\0")[:-1]) == case["sent"]
+        messages = caplog.text
+        with Executor(client=client, **options) as executor:
+            listed = executor.submit(subprocess.check_output, LIST, shell=True, text=True).result()
+        own = [path for path in listed.split("\0")[:-1] if not path.startswith(".blanket/")]
+        assert sorted(own) == case["sent"]
+    for told in case.get("told", ()):
+        assert told in messages
+
+
+def test_included_files_lack_private_ones(client, caplog):
+    sh("put x a .env.example; git init -q; git add .; put key .env d/.env.local .env.named")
+    Path("job.toml").write_text(
+        f"command = {json.dumps(LIST)}\nfiles_to_include = [['.'], ['.env.named']]"
+    )
+    cli = subprocess.check_output([BLANKET, "submit", "./job.toml", "--follow"], text=True)
+    for listed in (cli, client.submit("./job.toml").wait().logs()):
+        assert sorted(listed.split("\0")[:-1]) == [".env.example", ".env.named", "a"]
+    assert "d/.env.local" in caplog.text
+
+
+def test_both_clients_send_the_ignored_results_of_the_other(client):
+    sh("put x a; put model .gitignore")
+    for _ in range(2):
+        subprocess.run(
+            [BLANKET, "run", "-f", ".", "--get", ".", "--", "echo cli >>model"], check=True
+        )
+        client.run("echo python >>model", files=".").wait().download(".")
+    assert Path("model").read_text().split() == ["cli", "python"] * 2

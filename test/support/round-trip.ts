@@ -70,7 +70,7 @@ export async function createRoundTrip(contents: Readonly<Record<string, string>>
   /** Uploads. The test then acts as the task and as the user, and calls `finish`. */
   async function start({ files = ["."], get = ".", changed = false, node = "own" }: RunOptions) {
     const directory = project.at(get);
-    const { sent, onScanned, origins } = watchUploads(directory, false);
+    const { sent, onScanned, origins } = watchUploads(directory, undefined);
     const given = readUploads(files).map((one) => ({ ...one, path: project.at(one.path) }));
     const notices: string[] = [];
     const onNotice = ({ message }: { message: string }) => notices.push(message);

@@ -69,7 +69,7 @@ describe("uploads", () => {
     chmodSync(site().place("repository/.git/objects/info/commit-graph"), 0o444);
     await output(
       "repository",
-      'blanket run -f . --get . -- "echo newer >.git/objects/info/commit-graph"',
+      'blanket run -f . -f .git --get . -- "echo newer >.git/objects/info/commit-graph"',
     );
     expect(read("repository/.git/objects/info/commit-graph")).toBe("newer\n");
   });

@@ -94,6 +94,8 @@ function* warningsOf(saved: Saved, id: string, directory: string): Generator<str
   for (const { path, saved: name } of conflicts.slice(0, conflictsNamedMax)) {
     if (lookAt(at(path))?.isSymbolicLink() && lookAt(at(name))?.isDirectory())
       yield `a download does not write through the link ${at(path)}, so the task's changes there are in ${at(name)}`;
+    else if (saved.unsent.has(path))
+      yield `conflict: the task did not get your ${at(path)}; kept it, and saved the task's as ${at(name)}`;
     else
       yield `conflict: both you and the task changed ${at(path)}; kept your version, and saved the task's as ${at(name)}`;
   }
@@ -106,6 +108,7 @@ function* warningsOf(saved: Saved, id: string, directory: string): Generator<str
 }
 
 const whyUnapplied: Readonly<Record<Unapplied["cause"], string>> = {
+  unsent: "it did not get your repository",
   differs: "your repository differs from the one that it got",
   incomplete: "the download may lack a part of its repository",
   replaced: "it made another repository in the place of yours",

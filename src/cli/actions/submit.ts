@@ -18,7 +18,7 @@ import { reportFailure } from "../terminal/report-failure.ts";
 import { endWithoutReaders, print, say } from "../terminal/terminal.ts";
 import { resolveId } from "./task-ids.ts";
 import { followTask, sayNotSaved, reportEnd, waitForTask, whileWaiting } from "./wait-for-task.ts";
-import { checkUploads, type UploadFlags, withUploads } from "./with-uploads.ts";
+import { checkUploads, readGitignore, type UploadFlags, withUploads } from "./with-uploads.ts";
 
 /** Output flags shared by `run` and `submit`. */
 export const reportFlags = {
@@ -76,7 +76,7 @@ export async function submitAndReport(
   await checkReportFlags(flags);
   const watched =
     flags.get !== undefined &&
-    (await import("../results/origins.ts")).watchUploads(flags.get, flags.gitignore);
+    (await import("../results/origins.ts")).watchUploads(flags.get, readGitignore(flags));
   const tell = { ...flags, ...watched };
   // The key must stay the same if the uploads are sent again.
   const task = withKey(await withLastResolved(client, given), client);

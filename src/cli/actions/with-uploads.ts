@@ -10,6 +10,7 @@ import type { UploadOptions } from "../../client/uploads/send-uploads.ts";
 import { readUploads } from "../../client/uploads/upload-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
+import { usage } from "../flags/read-flag.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
 import { rememberUploads } from "../type-file/resend.ts";
@@ -18,7 +19,13 @@ import { type TerminalObserver, observed } from "./transfer-progress.ts";
 export type UploadFlags = Pick<UploadOptions, "get" | "gitignore" | "sent" | "onScanned"> & {
   readonly file?: readonly string[] | undefined;
   readonly stdin?: boolean | undefined;
+  readonly "no-gitignore"?: boolean | undefined;
 };
+
+export function readGitignore({ gitignore, "no-gitignore": isOff }: UploadFlags) {
+  if (gitignore && isOff) throw usage("--gitignore and --no-gitignore cannot be used together.");
+  return isOff ? false : gitignore || undefined;
+}
 
 /** Warns if `-f` seems meant to replace a file of the task, but does not. */
 export async function checkUploads(
@@ -38,7 +45,8 @@ export async function withUploads<T>(
   send: (files: readonly UploadFile[], options: UploadOptions & TerminalObserver) => Promise<T>,
   extra: readonly UploadFile[] = [],
 ): Promise<T> {
-  const { get, gitignore, sent, onScanned } = flags;
+  const { get, sent, onScanned } = flags;
+  const gitignore = readGitignore(flags);
   rememberUploads(flags.file, gitignore);
   const upload = (given: readonly UploadFile[]) =>
     observed("", (observer) => send(given, { ...observer, get, gitignore, sent, onScanned }));

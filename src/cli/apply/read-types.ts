@@ -1,7 +1,8 @@
 import { realpathSync } from "node:fs";
-import { relative } from "node:path";
+import { dirname, relative } from "node:path";
 
 import { bundleFiles, type BundlePart } from "../../archive/bundle.ts";
+import { createIncludeFilter } from "../../archive/include-filter.ts";
 import { timetable } from "../../calendar/calendar.ts";
 import { lineEndingsWarning } from "../../client/uploads/line-endings.ts";
 import {
@@ -45,7 +46,9 @@ export async function readTypes(
   const types: LocalType[] = [];
   for (const source of sources) {
     try {
-      const includes = await includesOf(source);
+      const filter = createIncludeFilter(dirname(source.path));
+      const includes = await includesOf(source, filter);
+      for (const notice of filter.notices(includes)) say(`blanket: ${harmless(notice)}`);
       types.push({ ...source, parts: await bundleFiles(includes) });
       const files = [...includes.values()].map((path) => ({ path, isExecutable: true }));
       const warning = lineEndingsWarning(files);

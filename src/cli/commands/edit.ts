@@ -13,7 +13,7 @@ import { readEnvFiles } from "../flags/env-file.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readList, usage } from "../flags/read-flag.ts";
-import { envFileFlag, gitignoreFlag, readVariables, readSecretFlag } from "../flags/task-flags.ts";
+import { envFileFlag, gitignoreFlags, readVariables, readSecretFlag } from "../flags/task-flags.ts";
 import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
@@ -49,7 +49,7 @@ export const editFlags = {
     value: "PATH[:DEST]",
     summary: "Add or replace a file or directory in the task's directory; repeatable.",
   },
-  ...gitignoreFlag,
+  ...gitignoreFlags,
   "rm-file": {
     kind: "texts",
     value: "DEST",

@@ -7,10 +7,14 @@ import type { FlagTable, GivenFlags } from "./flag-table.ts";
 import { invalidFlag, readList } from "./read-flag.ts";
 import { userFieldFlags, readUserFields } from "./user-fields.ts";
 
-export const gitignoreFlag = {
+export const gitignoreFlags = {
   gitignore: {
     kind: "switch",
-    summary: "Leave .git and the files that git ignores out of uploaded directories.",
+    summary: "Leave what Git ignores out of every uploaded directory.",
+  },
+  "no-gitignore": {
+    kind: "switch",
+    summary: "Also upload what Git ignores, except .git and untracked .env files.",
   },
 } as const satisfies FlagTable;
 
@@ -44,9 +48,9 @@ export const newTaskFlags = {
     char: "f",
     value: "PATH[:DEST]",
     summary:
-      "Upload a file or directory to the task's directory; repeatable. DEST defaults to its name. `-f .` uploads the contents of the current directory. Directories honour .blanketignore.",
+      "Upload a file or directory to the task's directory; repeatable. DEST defaults to its name. `-f .` uploads the contents of the current directory, without .git, .env and what Git ignores. Directories honour .blanketignore.",
   },
-  ...gitignoreFlag,
+  ...gitignoreFlags,
   key: {
     kind: "text",
     value: "KEY",

@@ -154,7 +154,8 @@ async function mergeEntry(merge: Merge, path: string, fresh: Stats): Promise<voi
   if (!fresh.isDirectory() || !found?.isDirectory()) return mergeOne(merge, path, fresh, found);
   if (repositoryOf(`${path}/`) === path) {
     const isInPlace = origins.inPlace.size > 0;
-    if (!(await replaceRepository(destination, copies, path, isInPlace)))
+    if (origins.isUnsent(path)) merge.unapplied.push({ path, cause: "unsent" });
+    else if (!(await replaceRepository(destination, copies, path, isInPlace)))
       merge.unapplied.push({ path, cause: "replaced" });
     return;
   }
@@ -216,7 +217,8 @@ async function versionsOf(
   const isRecent = written?.role === "result" && isAfter(written, origins.scannedAt);
   const when = isRecent ? "meanwhile" : "earlier";
   const downloaded = destination.isResult(path, found) ? when : "no";
-  return { task, user, local: isEqual ? "same" : "different", downloaded, isInPlace };
+  const isUnsent = origins.isUnsent(path);
+  return { task, user, local: isEqual ? "same" : "different", downloaded, isInPlace, isUnsent };
 }
 
 function afterEdit(versions: Versions, now: Stats | undefined): Versions {

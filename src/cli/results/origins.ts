@@ -48,6 +48,8 @@ export interface Origins {
   readonly scannedAt: number;
   /** The `--get` directory was left out as a whole, because it has results but no record. */
   readonly isLeftOut: boolean;
+  /** Whether an upload in place left out this path, or something in it. */
+  readonly isUnsent: (path: string) => boolean;
   /** Lists the inputs again, and returns the paths that were changed, added or removed. */
   changes(): Promise<readonly string[]>;
 }
@@ -61,6 +63,7 @@ export function noOrigins(): Origins {
     isSource: false,
     scannedAt: Infinity,
     isLeftOut: false,
+    isUnsent: () => false,
     changes: async () => [],
   };
 }
@@ -88,10 +91,29 @@ export function watchUploads(get: string, gitignore: boolean | undefined) {
       isSource: inPlace.size > 0 || trees.some(({ path }) => realOf(get) === (realOf(path) ?? "")),
       scannedAt,
       isLeftOut: trees.some(({ lacksGet }) => lacksGet),
+      isUnsent: unsentMatcher(own.trees, inPlace),
       changes: () => changesOf(sources, { get, gitignore }),
     };
   }
   return { sent, onScanned, origins: () => origins };
+}
+
+function unsentMatcher(trees: Sources["trees"], inputs: ReadonlyMap<string, Input>) {
+  const named = new Set(trees.map(({ destination }) => destination));
+  const paths = trees
+    .flatMap(({ destination, leftOut }) => leftOut.map(({ path }) => posix.join(destination, path)))
+    .map((path) => path.replace(/\/$/, ""))
+    .filter((path) => !named.has(path) && inputs.get(path)?.kind !== "file");
+  const unsent = new Set(paths);
+  const holders = new Set(paths.flatMap(directoriesAbove));
+  return (path: string): boolean =>
+    holders.has(path) ||
+    (!inputs.has(path) && [path, ...directoriesAbove(path)].some((one) => unsent.has(one)));
+}
+
+function directoriesAbove(path: string): readonly string[] {
+  const names = path.split("/");
+  return names.slice(1).map((_, at) => names.slice(0, at + 1).join("/"));
 }
 
 type Source = Sources["trees"][number] | Sources["files"][number];

@@ -45,7 +45,7 @@ export function filesIn(directory: string, path: string): Tree {
 /** A repository that did not get the task's changes. */
 export interface Unapplied {
   readonly path: string;
-  readonly cause: "differs" | "incomplete" | "replaced" | "rewritten";
+  readonly cause: "differs" | "incomplete" | "replaced" | "unsent" | "rewritten";
 }
 
 /** Whether the task has changed the size of an object. Git never does, so it is likely damaged. */

@@ -43,6 +43,8 @@ export interface Saving {
 
 export interface Saved extends Merged, Pick<Destination, "backups" | "conflicts"> {
   readonly downloaded: Downloaded;
+  /** The conflicts with files that the upload left out. */
+  readonly unsent: ReadonlySet<string>;
   /** Sentences about the virtual environments that were saved. */
   readonly environments: readonly string[];
   /** The results of earlier downloads that this run lacks. */
@@ -114,6 +116,7 @@ async function saveThrough(
         ...merged,
         backups,
         conflicts,
+        unsent: new Set(conflicts.map(({ path }) => path).filter(origins.isUnsent)),
         downloaded,
         environments,
         leftovers,

@@ -1,15 +1,11 @@
 // A submitted file lies in a working directory, among files that are no part of the job.
 
 import { existsSync, lstatSync } from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
+import { basename, dirname, join } from "node:path";
 
-import {
-  ignoredBy,
-  ignoreFile,
-  readRules,
-  type Rules,
-  rulesAbove,
-} from "../../client/uploads/ignore-rules.ts";
+import { createIncludeFilter } from "../../archive/include-filter.ts";
+import { readRules, rulesAbove } from "../../client/uploads/ignore-rules.ts";
+import { ignoredBy, ignoreFile, type Rules } from "../../client/uploads/patterns.ts";
 import { includesOf, type TypeSource } from "../../config/task-type/type-source.ts";
 
 /** The included files of a submitted file. Nothing that a pattern names is left out. */
@@ -18,8 +14,9 @@ export async function submittedIncludes(source: TypeSource) {
   const rules = new Map<string, readonly Rules[]>();
   const warnings = new Set<string>();
 
-  function isUnwanted(directory: string, name: string): boolean {
-    const path = join(directory, name);
+  function isUnwanted(path: string): boolean {
+    const directory = dirname(path);
+    const name = basename(path);
     if (name === "__pycache__" || path === join(source.path)) return true;
     const own = rules.get(directory) ?? rulesFor(directory, root);
     rules.set(directory, own);
@@ -32,14 +29,9 @@ export async function submittedIncludes(source: TypeSource) {
     return true;
   }
 
-  const includes = await includesOf(source, (path, pattern) => {
-    const named = new Set(["", ...pattern.split(/[/{},]/), ...pattern.split("/")]);
-    const names = relative(root, path).split(sep);
-    return names.some(
-      (name, depth) => !named.has(name) && isUnwanted(join(root, ...names.slice(0, depth)), name),
-    );
-  });
-  return { includes, warnings: [...warnings] };
+  const { leavesOut, notices } = createIncludeFilter(root, isUnwanted);
+  const includes = await includesOf(source, { leavesOut, isSubmitted: true });
+  return { includes, warnings: [...warnings, ...notices(includes)] };
 }
 
 function rulesFor(directory: string, root: string): readonly Rules[] {

@@ -12,14 +12,14 @@ import { shellWord } from "../../present/shell-word.ts";
 import { isLocalFile } from "../present/missing-files.ts";
 
 const sentPaths = new Map<string, string>();
-let sentUploads = { words: [] as readonly string[], gitignore: false };
+let sentUploads: { words: readonly string[]; gitignore?: boolean | undefined } = { words: [] };
 
 export function rememberPath(type: string, path: string): void {
   sentPaths.set(type, path);
 }
 
 /** `words` are the values of `-f`. */
-export function rememberUploads(words: readonly string[] = [], gitignore = false): void {
+export function rememberUploads(words: readonly string[] = [], gitignore?: boolean): void {
   sentUploads = { words, gitignore };
 }
 
@@ -41,7 +41,8 @@ export function resendFlags(task: Pick<TaskView, "type" | "files">): string {
   if (!isSubmittedType(task.type)) return "";
   const words = new Set(ownUploads(task).flatMap((path) => wordsFor(path, task.type)));
   const flags = [fileFlag(task.type), ...[...words].map((word) => `-f ${shellWord(word)}`)];
-  if (sentUploads.gitignore) flags.push("--gitignore");
+  const { gitignore } = sentUploads;
+  if (gitignore !== undefined) flags.push(gitignore ? "--gitignore" : "--no-gitignore");
   return harmless(` ${[...new Set(flags)].join(" ")}`);
 }
 

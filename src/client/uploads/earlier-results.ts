@@ -42,6 +42,30 @@ export function earlierResults(root: string, get: string | undefined): EarlierRe
 }
 
 /**
+ * Tells whether a download into `root` wrote this path of the tree and it has not changed since. For
+ * a directory, whose path ends with a slash, it tells whether a download wrote anything in it.
+ */
+export function resultsInPlace(root: string): (path: string) => boolean {
+  let known: ReturnType<typeof read> | undefined;
+  function read() {
+    const record = readRecord(root);
+    const holders = new Set<string>();
+    for (const [path, { role }] of record ?? []) {
+      if (role !== "result") continue;
+      for (let at = path.indexOf("/"); at !== -1; at = path.indexOf("/", at + 1))
+        holders.add(path.slice(0, at + 1));
+    }
+    return { record, holders };
+  }
+  return (path) => {
+    known ??= read();
+    if (path.endsWith("/")) return known.holders.has(path);
+    const written = known.record?.get(path);
+    return written?.role === "result" && isAsWritten(written, `${root}/${path}`);
+  };
+}
+
+/**
  * Without a task's log, the directory holds only the user's own files, which may be inputs. A
  * group's results are nothing but folders, each with a member's results, and the tables.
  */

@@ -1,8 +1,7 @@
-import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import { nameOf } from "../../archive/name-bytes.ts";
+import { git, listedPaths } from "../../archive/git.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Observer } from "../api/observer.ts";
 
@@ -21,10 +20,13 @@ export function ignoredByGit(
     if (existsSync(join(directory, ".git")) || !hasGitAbove(realpathSync(directory))) return;
     throw unknownPatterns(directory, "git cannot be run");
   }
-  const paths = nameOf(listed.stdout).split("\0").filter(Boolean);
-  if (listed.status === 0 && paths.join() !== "./") return paths;
+  const paths = listedPaths(listed.stdout);
+  // Git also lists a directory that no pattern matches, if all of its files are listed after it.
+  if (listed.status === 0 && paths.join() !== "./")
+    return paths.filter((path, at) => !(path.endsWith("/") && paths[at + 1]?.startsWith(path)));
   const complaint = String(listed.stderr).trim().replaceAll(/\s+/g, " ");
-  if (complaint.includes("not a git repository (or any")) return undefined;
+  // Git exits with the same code for every failure.
+  if (/not a git repository|invalid gitfile format/.test(complaint)) return undefined;
   // Some versions of git fail below an ignored directory.
   if (listed.status !== 0 && git(directory, "check-ignore -q .").status !== 0)
     throw unknownPatterns(directory, complaint);
@@ -33,21 +35,13 @@ export function ignoredByGit(
   return undefined;
 }
 
-function git(cwd: string, words: string) {
-  // A hook's variables would name another repository than the one that the directory is in.
-  // oxlint-disable-next-line node/no-process-env -- git inherits the others.
-  const { GIT_DIR: _dir, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...env } = process.env;
-  const args = ["-c", "core.fsmonitor=false", ...words.split(" ")];
-  return spawnSync("git", args, { cwd, env: { ...env, LC_ALL: "C" }, maxBuffer: Infinity });
-}
-
 function hasGitAbove(path: string): boolean {
   const parent = dirname(path);
   return parent !== path && (existsSync(join(parent, ".git")) || hasGitAbove(parent));
 }
 
 function unknownPatterns(path: string, why: string): BlanketError {
-  const advice = "fix that, or use a .blanketignore file instead of --gitignore";
+  const advice = "fix that, or send them too with --no-gitignore";
   const message = `cannot tell which files git ignores in ${path} (${why}); ${advice}.`;
   return new BlanketError("UPLOAD_INVALID", message, { path });
 }

@@ -1,68 +1,12 @@
 import { readFileSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
 
-import createIgnore, { type Ignore } from "ignore";
-
 import { bytesOf } from "../../archive/name-bytes.ts";
-import { nulProblem } from "../../core/decode-text.ts";
-import { BlanketError, orUndefined } from "../../core/errors.ts";
-
-export const ignoreFile = ".blanketignore";
-
-/** The rules of one ignore file. */
-export interface Rules {
-  readonly file: string;
-  readonly patterns: Ignore;
-  /** Turns a path in the uploaded tree into one that is relative to the file's directory. */
-  pathOf(path: string): string;
-}
+import { orUndefined } from "../../core/errors.ts";
+import { ignoreFile, keepDirectory, parseRules, type Rules } from "./patterns.ts";
 
 export function readRules(file: string, pathOf: Rules["pathOf"]): Rules {
-  const patterns = createIgnore({ ignorecase: false, allowRelativePaths: true });
-  const text = decode(readFileSync(bytesOf(file)));
-  const isOwn = file.endsWith(ignoreFile);
-  if (isOwn && text.includes("\0"))
-    throw new BlanketError("UPLOAD_INVALID", `${file} ${nulProblem}`);
-  // Git would read a file whose lines all end in CR as one pattern that matches nothing.
-  const hasOnlyCr = isOwn && !text.includes("\n");
-  return { file, pathOf, patterns: patterns.add(hasOnlyCr ? text.split("\r") : text) };
-}
-
-/**
- * Returns one character for each byte, because in Git `?` and `[…]` match a byte. Windows
- * PowerShell writes UTF-16. Misread patterns would upload what they should hide.
- */
-function decode(bytes: Buffer): string {
-  const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : undefined;
-  const utf8 = encoding ? Buffer.from(new TextDecoder(encoding).decode(bytes)) : bytes;
-  return utf8.toString("latin1").replace(/^\u00EF\u00BB\u00BF/, "");
-}
-
-function asBytes(path: string): string {
-  return bytesOf(path).toString("latin1");
-}
-
-/** As in Git, the innermost ignore file with a matching pattern decides. Returns that file. */
-export function ignoredBy(rules: readonly Rules[], path: string): string | undefined {
-  for (const [index, { file, patterns, pathOf }] of rules.entries()) {
-    const { ignored, unignored } = patterns.test(asBytes(pathOf(path)));
-    if (ignored) return file;
-    if (!unignored) continue;
-    // An outer file that ignores this directory would otherwise ignore everything in it.
-    for (const outer of path.endsWith("/") ? rules.slice(index + 1) : [])
-      keepDirectory(outer, outer.pathOf(path));
-    return undefined;
-  }
-  return undefined;
-}
-
-function keepDirectory({ patterns }: Rules, directory: string): void {
-  patterns.add(`!${patternFor(asBytes(directory))}`);
-}
-
-/** The pattern that matches only this path. */
-export function patternFor(path: string): string {
-  return `/${path.replaceAll(/[\\*?[]| $/g, "\\$&")}`;
+  return parseRules(file, readFileSync(bytesOf(file)), pathOf);
 }
 
 /**

@@ -4,7 +4,7 @@ import { linksBelow, resolveLink } from "../../archive/inner-link.ts";
 import { withSlashes } from "../../archive/local-name.ts";
 import { shownName } from "../../core/file-name.ts";
 import { shellWord } from "../../present/shell-word.ts";
-import { patternFor } from "./ignore-rules.ts";
+import { patternFor } from "./patterns.ts";
 
 interface LocalTree {
   /** As the user wrote it. */

@@ -7,9 +7,10 @@ import {
   readlinkSync,
   type Stats,
 } from "node:fs";
-import { join, posix } from "node:path";
+import { basename, join, posix } from "node:path";
 
 import { closedBitsOf } from "../../archive/entry.ts";
+import { trackedDotenvs } from "../../archive/git.ts";
 import { linksAmong, outerLinkText, resolveLink } from "../../archive/inner-link.ts";
 import { localAccessOf } from "../../archive/local-script.ts";
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
@@ -19,10 +20,13 @@ import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { isReservedPath } from "../../core/output/upload-path.ts";
 import { firstNames } from "../../present/count.ts";
+import type { LeftOut } from "../../present/left-out.ts";
 import type { Observer } from "../api/observer.ts";
+import { itemsTableName } from "../files/items-table.ts";
 import { realPathOf, stagingPrefix } from "../files/local-tree.ts";
+import { resultsInPlace } from "./earlier-results.ts";
 import { ignoredByGit } from "./git-ignore.ts";
-import { ignoredBy, ignoreFile, readRules, type Rules, rulesAbove } from "./ignore-rules.ts";
+import { readRules, rulesAbove } from "./ignore-rules.ts";
 import {
   type LocalFile,
   readUnchanged,
@@ -31,6 +35,16 @@ import {
   whyUnreadable,
 } from "./local-file.ts";
 import { outerLinkAdvice, sentTarget } from "./local-links.ts";
+import { ignoredBy, ignoreFile, type Rules } from "./patterns.ts";
+import {
+  type Directory,
+  enter,
+  hasWantedIn,
+  judge,
+  type Scope,
+  topScope,
+  type Verdict,
+} from "./selection.ts";
 
 export interface ScanOptions extends Pick<Observer, "onNotice"> {
   /** The tree is unpacked at the top of the task's directory, next to Blanket's own files. */
@@ -39,7 +53,7 @@ export interface ScanOptions extends Pick<Observer, "onNotice"> {
   readonly results?: string | undefined;
   /** Tells what else to leave out. Such a directory is still sent if anything in it is. */
   readonly isDownloaded?: ((path: string, found: Stats) => boolean) | undefined;
-  /** Also leaves out `.git`, and what git ignores. */
+  /** Whether to leave out what Git ignores. By default, only in `.` and in a repository. */
   readonly gitignore?: boolean | undefined;
   /** The user's directory, if it is not that of this process. */
   readonly current?: string;
@@ -54,6 +68,8 @@ export interface ScannedTree {
   readonly entries: readonly TreeEntry[];
   /** Paths that were left out although no ignore rule asked for it, each with the reason. */
   readonly skipped: readonly string[];
+  /** What the rules left out. A directory's path ends with a slash. */
+  readonly leftOut: readonly LeftOut[];
 }
 
 interface Scan extends ScanOptions {
@@ -61,9 +77,8 @@ interface Scan extends ScanOptions {
   readonly root: string;
   readonly realRoot: string;
   readonly entries: TreeEntry[];
-  /** The directories that git was asked about, as prefixes, and the paths that it ignores. */
-  readonly repositories: string[];
-  readonly unwanted: Set<string>;
+  readonly leftOut: LeftOut[];
+  readonly isResult: (path: string) => boolean;
   readonly skipped: string[];
   readonly problems: Problem[];
   /** Ignore files above the tree, which do not apply, and the one that matches each path. */
@@ -78,7 +93,7 @@ interface Problem {
 }
 
 /**
- * Lists a directory for upload, without the paths that its `.blanketignore` files match.
+ * Lists a directory for upload, without the paths that `selection.ts` leaves out.
  * @throws UPLOAD_INVALID with the names of the entries that cannot be sent, UPLOAD_TOO_LARGE
  */
 export function scanTree(root: string, options: ScanOptions): ScannedTree {
@@ -87,39 +102,55 @@ export function scanTree(root: string, options: ScanOptions): ScannedTree {
     ...options,
     root,
     realRoot,
-    unwanted: new Set(),
-    repositories: [],
+    leftOut: [],
+    isResult: resultsInPlace(root),
     entries: [],
     skipped: [],
     problems: [],
     above: rulesAbove(root, options.current),
     matchedAbove: new Map(),
   };
-  guarded(scan, "", () => scanDirectory(scan, "", []));
+  const isCurrent = /^[./\\]+$/.test(root) || realRoot === realPathOf(options.current ?? ".");
+  const gitignore = basename(realRoot) === ".git" ? false : options.gitignore;
+  guarded(scan, "", () => scanDirectory(scan, "", topScope(gitignore, isCurrent), "sent"));
   checkSentLinks(scan);
   if (scan.problems.length > 0) throw cannotSend(scan);
   warnOfRulesAbove(scan);
-  return { entries: scan.entries, skipped: scan.skipped };
+  return { entries: scan.entries, skipped: scan.skipped, leftOut: scan.leftOut };
 }
 
-function scanDirectory(scan: Scan, prefix: string, outer: readonly Rules[]): void {
+function scanDirectory(scan: Scan, prefix: string, outer: Scope, own: Verdict): void {
   const directory = bytesOf(join(scan.root, prefix));
-  const found = readdirSync(directory, { withFileTypes: true, encoding: "buffer" });
-  const rules = [...rulesIn(scan, prefix, ignoreFile), ...gitRulesIn(scan, prefix), ...outer];
-  for (const entry of found.toSorted((a, b) => Buffer.compare(a.name, b.name))) {
-    const path = prefix + nameOf(entry.name);
-    const marked = entry.isDirectory() ? `${path}/` : path;
-    const isGit = scan.gitignore && (path === `${prefix}.git` || scan.unwanted.has(marked));
-    if (isGit || ignoredBy(rules, marked) !== undefined) continue;
-    if (path.startsWith(prefix + stagingPrefix)) continue;
-    const file = scan.above.length > 0 && ignoredBy([...rules, ...scan.above], marked);
-    if (file && !entry.isDirectory()) scan.matchedAbove.set(path, file);
-    guarded(scan, path, () => scanEntry(scan, path, rules));
+  const found = readdirSync(directory, { withFileTypes: true, encoding: "buffer" })
+    .toSorted((a, b) => Buffer.compare(a.name, b.name))
+    .map((entry) => ({ name: nameOf(entry.name), isDirectory: entry.isDirectory() }));
+  const hasGit = found.some(({ name }) => name === ".git");
+  const scope = enter(outer, directoryAt(scan, prefix, hasGit), own);
+  for (const { name, isDirectory } of found) {
+    if (name.startsWith(stagingPrefix)) continue;
+    const path = prefix + name;
+    const marked = isDirectory ? `${path}/` : path;
+    const verdict = judge(scope, marked);
+    if (isLeftOut(scan, scope, marked, verdict)) continue;
+    const file = scan.above.length > 0 && ignoredBy([...scope.rules, ...scan.above], marked);
+    if (file && !isDirectory) scan.matchedAbove.set(path, file);
+    guarded(scan, path, () => scanEntry(scan, path, scope, verdict));
     if (scan.entries.length > limits.treeEntriesMax) throw tooManyEntries(scan.root);
   }
 }
 
-function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
+/** Results in place are sent although Git ignores them, or the next run would start over. */
+function isLeftOut(scan: Scan, scope: Scope, path: string, cause: Verdict): boolean {
+  if (cause === "sent" || cause === "wanted") return false;
+  // Every download replaces these.
+  if (scan.isAtTop && (isReservedPath(path) || path === itemsTableName)) return true;
+  const isSearched = () => path.endsWith("/") && hasWantedIn(scope, path);
+  if (cause === "ignored" && (scan.isResult(path) || isSearched())) return false;
+  scan.leftOut.push({ path, cause });
+  return true;
+}
+
+function scanEntry(scan: Scan, path: string, scope: Scope, verdict: Verdict): void {
   const local = join(scan.root, path);
   const stats = lstatSync(bytesOf(local));
   if (!stats.isDirectory() && scan.isDownloaded?.(path, stats)) return;
@@ -128,7 +159,7 @@ function scanEntry(scan: Scan, path: string, rules: readonly Rules[]): void {
   } else if (join(scan.realRoot, path) === scan.results) {
     scan.skipped.push(`${local}, because it holds the results of an earlier --get`);
   } else if (stats.isDirectory()) {
-    scanSubdirectory(scan, path, stats, rules);
+    scanSubdirectory(scan, path, stats, () => scanDirectory(scan, `${path}/`, scope, verdict));
   } else if (stats.isSymbolicLink()) {
     scanLink(scan, path, nameOf(readlinkSync(bytesOf(local), "buffer")), modifiedAtOf(stats));
   } else if (stats.isFile()) {
@@ -149,8 +180,9 @@ function fileEntry(local: LocalFile, path: string, mode: number): TreeEntry {
 }
 
 /** A virtual environment links to the interpreter of the machine that made it. */
-function scanSubdirectory(scan: Scan, path: string, stats: Stats, rules: readonly Rules[]): void {
-  const { entries, skipped, problems } = scan;
+function scanSubdirectory(scan: Scan, path: string, stats: Stats, scanInside: () => void): void {
+  const { entries, skipped, problems, leftOut } = scan;
+  const leftOutBefore = leftOut.length;
   const [local, counts] = [
     join(scan.root, path),
     [entries.length, skipped.length, problems.length],
@@ -161,8 +193,13 @@ function scanSubdirectory(scan: Scan, path: string, stats: Stats, rules: readonl
     closedBits: closedBitsOf(stats.mode),
     time: modifiedAtOf(stats),
   });
-  scanDirectory(scan, `${path}/`, rules);
-  if (entries.at(-1)?.path === path && scan.isDownloaded?.(path, stats)) entries.pop();
+  scanInside();
+  const isEmpty = entries.at(-1)?.path === path;
+  if (isEmpty && leftOut.slice(leftOutBefore).some(({ cause }) => cause === "ignored")) {
+    // As in Git, a directory of nothing but ignored files is ignored itself.
+    entries.pop();
+    leftOut.splice(leftOutBefore, Infinity, { path: `${path}/`, cause: "ignored" });
+  } else if (isEmpty && scan.isDownloaded?.(path, stats)) entries.pop();
   if (problems.length === counts[2] || !existsSync(bytesOf(join(local, "pyvenv.cfg")))) return;
   for (const [index, list] of [entries, skipped, problems].entries())
     list.splice(counts[index] ?? 0);
@@ -200,16 +237,21 @@ function warnOfRulesAbove({ root, entries, matchedAbove, onNotice }: Scan): void
   onNotice?.({ kind: "warning", message });
 }
 
-/** Asks git about the tree and about each repository in it. Without git, reads `.gitignore`. */
-function gitRulesIn(scan: Scan, prefix: string): readonly Rules[] {
-  if (!scan.gitignore) return [];
-  const directory = join(scan.root, prefix);
-  const isTop = prefix === "" || existsSync(bytesOf(join(directory, ".git")));
-  const ignored = isTop ? ignoredByGit(directory, scan) : undefined;
-  for (const path of ignored ?? []) scan.unwanted.add(prefix + path);
-  if (ignored !== undefined) scan.repositories.push(prefix);
-  const isAsked = scan.repositories.some((top) => prefix.startsWith(top));
-  return isAsked ? [] : rulesIn(scan, prefix, ".gitignore");
+function directoryAt(scan: Scan, prefix: string, hasGit: boolean): Directory {
+  const local = join(scan.root, prefix);
+  return {
+    prefix,
+    hasGit,
+    rulesOf: (name) => rulesIn(scan, prefix, name),
+    askGit() {
+      const paths = ignoredByGit(local, scan);
+      return paths && new Set(paths.map((path) => prefix.normalize() + path));
+    },
+    tracker() {
+      const isTracked = trackedDotenvs(local);
+      return (path) => isTracked(path.slice(prefix.length));
+    },
+  };
 }
 
 function rulesIn(scan: Scan, prefix: string, name: string): readonly Rules[] {

@@ -8,9 +8,11 @@ import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { createUploadPaths } from "../../core/output/upload-path.ts";
+import type { LeftOut } from "../../present/left-out.ts";
 import type { Observer } from "../api/observer.ts";
 import type { Upload } from "../blobs.ts";
 import type { UploadFile } from "../multipart.ts";
+import { reportLeftOut } from "./left-out.ts";
 import { lineEndingsWarning, type LocalScript } from "./line-endings.ts";
 import {
   cannotUpload,
@@ -31,6 +33,7 @@ export interface Sources {
     readonly time: number;
     /** The directory of `get` is in it, and was left out as a whole. */
     readonly lacksGet?: boolean;
+    readonly leftOut: readonly LeftOut[];
   })[];
 }
 
@@ -48,7 +51,7 @@ export interface Content {
 export interface SourceOptions extends Observer {
   /** Leaves out what downloads wrote into this directory, as for that of `--get`. */
   readonly get?: string | undefined;
-  /** Leaves out `.git`, and what git ignores. */
+  /** Whether to leave out what Git ignores. By default, only in `.` and in a repository. */
   readonly gitignore?: boolean | undefined;
   /** Is told what will be sent, and when its listing began, in Unix milliseconds. */
   readonly onScanned?: ((sources: Sources, startedAt: number) => void) | undefined;
@@ -82,7 +85,12 @@ export async function readSources(
     const { scanTree } = await import("./scan-tree.ts");
     const { earlierResults, otherResults } = await import("./earlier-results.ts");
     const options = { isAtTop: destination === ".", ...earlierResults(path, get), gitignore };
-    const { entries, skipped } = scanTree(path, { ...options, destination, replaced, onNotice });
+    const { entries, skipped, leftOut } = scanTree(path, {
+      ...options,
+      destination,
+      replaced,
+      onNotice,
+    });
     for (const line of skipped) onNotice?.({ kind: "skipped", message: `not sending ${line}.` });
     const message = onNotice && otherResults(path, entries, get);
     if (message !== undefined) onNotice?.({ kind: "warning", message });
@@ -94,8 +102,10 @@ export async function readSources(
       entries: closedBits === 0 ? entries : [root, ...entries],
       time: modifiedAtOf(stats),
       lacksGet: options.results !== undefined,
+      leftOut,
     });
   }
+  reportLeftOut({ files, trees }, { gitignore, onNotice });
   warnOfLineEndings({ files, trees }, onNotice);
   onScanned?.({ files, trees }, startedAt);
   return { files, trees };

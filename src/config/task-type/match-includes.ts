@@ -9,13 +9,15 @@ import type { TaskType } from "../../core/task-type/task-type.ts";
 /** Maps a destination in the task's directory to its source file. */
 export type Placement = Map<string, string>;
 
-/** Whether to leave out a file or directory that `pattern` has reached. */
-export type IncludeFilter = (path: string, pattern: string) => boolean;
+export interface IncludeFilter {
+  /** Whether to leave out a file or directory that `pattern` has reached. */
+  readonly leavesOut?: (path: string, pattern: string) => boolean;
+  /** Only a submitted file may include its whole directory. */
+  readonly isSubmitted?: boolean;
+}
 
-interface Search {
+interface Search extends IncludeFilter {
   readonly pattern: string;
-  /** Only a submitted file has one. */
-  readonly leavesOut: IncludeFilter | undefined;
   readonly placement: Placement;
   /** Makes the error for a path that cannot be examined, or returns nothing to skip the path. */
   readonly fault: (error: unknown, path: string) => Error | undefined;
@@ -26,11 +28,11 @@ export async function matchIncludes(
   from: string,
   patterns: TaskType["filesToInclude"],
   fault: Search["fault"],
-  leavesOut?: IncludeFilter,
+  filter?: IncludeFilter,
 ): Promise<Placement> {
   const placement: Placement = new Map();
   for (const [pattern, destination] of patterns)
-    await include({ pattern, leavesOut, placement, fault }, from, destination);
+    await include({ ...filter, pattern, placement, fault }, from, destination);
   return placement;
 }
 
@@ -53,7 +55,7 @@ export function contained(path: string): string {
 async function include(search: Search, from: string, destination: string): Promise<void> {
   const { pattern } = search;
   const isWhole = /^\.(?:\/\.?)*$/.test(pattern);
-  if (isWhole && search.leavesOut) return includeAt(search, from, destination, true);
+  if (isWhole && search.isSubmitted) return includeAt(search, from, destination, true);
   const fixed = splitInclude(pattern).fixed.join("/");
   let found = 0;
   for await (const match of glob(pattern, { cwd: from })) {

@@ -128,13 +128,13 @@ function twinProblems(path: string): readonly TypeProblem[] {
 /** The files to store with a type. @throws FILE_UNKNOWN, UPLOAD_INVALID */
 export async function includesOf(
   { path, type }: TypeSource,
-  leavesOut?: IncludeFilter,
+  filter: IncludeFilter,
 ): Promise<Placement> {
   const placement = await matchIncludes(
     dirname(path),
     type?.filesToInclude ?? [],
     cannotInclude,
-    leavesOut,
+    filter,
   );
   for (const destination of placement.keys()) checkUploadPath(destination);
   return placement;

@@ -96,7 +96,7 @@ const settings: readonly Setting[] = [
   { names: ["nodes", "gang"] },
   { names: ["nodes", "on-every-node", "everyNode"] },
   {
-    names: ["files_to_include", "file", "files", "uploads", "gitignore"],
+    names: ["files_to_include", "file", "files", "uploads", "gitignore", "no-gitignore"],
     instead: "list the files in the type's files_to_include.",
   },
   // The words of Airflow, Slurm and GitHub Actions.

@@ -15,6 +15,8 @@ export interface Versions {
   readonly downloaded: "no" | "earlier" | "meanwhile";
   /** The results go to the place that the inputs came from, as with `-f . --get .`. */
   readonly isInPlace: boolean;
+  /** The upload left out the local version, so the task made its own without having seen it. */
+  readonly isUnsent?: boolean;
 }
 
 export type MergeAction =
@@ -29,10 +31,12 @@ export type MergeAction =
   /** The local version keeps its name, and the task's is saved beside it. */
   | "conflict";
 
-export function mergeAction({ task, user, local, downloaded, isInPlace }: Versions): MergeAction {
+export function mergeAction(versions: Versions): MergeAction {
+  const { task, user, local, downloaded, isInPlace, isUnsent } = versions;
   if (task === "untouched") return "keep";
   if (task === "touched" || local === "same")
     return user === "untouched" && local === "same" ? "update" : "keep";
+  if (isUnsent && local === "different") return "conflict";
   // The result of a parallel run is not the user's edit, and was not an input of this run.
   if (downloaded === "meanwhile") return "back-up";
   if (user === "changed") return "conflict";

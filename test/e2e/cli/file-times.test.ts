@@ -210,7 +210,7 @@ describe("a C project in a Git repository", () => {
     });
     const identity = "git config user.name Ada && git config user.email ada@example.org";
     const shell = (script) => execSync(script, { cwd: at("."), encoding: "utf8", stdio: "pipe" });
-    shell(`git init -q && ${identity} && git add . && git commit -qm start && make`);
+    shell(`git init -q && ${identity} && git add . && git commit -qm start`);
     let current = "v1";
     write({ "main.c": source(current) });
 
@@ -218,7 +218,7 @@ describe("a C project in a Git repository", () => {
       const gate = at(`../gate${run}`);
       const wait = `touch ${gate}.started; until [ -e ${gate} ]; do sleep 0.02; done`;
       const { ended } = start(
-        "run -f . --get . --follow",
+        "run -f . -f .git --get . --follow",
         `${wait}; git status >/dev/null; make -s; ./prog`,
       );
       await eventually("the task runs", () => existsSync(`${gate}.started`));
@@ -232,8 +232,6 @@ describe("a C project in a Git repository", () => {
       const { code, out, err } = await ended;
       expect({ run, code, out }, err).toEqual({ run, code: 0, out: `${built}\n` });
       expect(read("main.c")).toBe(source(current));
-      // Only what the user built is backed up, so later runs add no file.
-      if (run === 1) shell("rm prog.~1~ main.o.~1~");
       expect(shell("git status --short; git log --all --oneline")).toBe(status);
       expect(shell("git fsck --strict --no-dangling 2>&1")).toBe("");
     }

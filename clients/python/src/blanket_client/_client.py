@@ -19,7 +19,7 @@ from ._session import Session
 from ._settings import resolve
 from ._task import Task
 from ._type_file import explain_bare_name, is_path, read_type_file
-from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, earlier_results, sources_of, uploads_of
+from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, sources_of, uploads_of, warnings_of
 from ._versions import NOTHING_SENT, sent_of
 
 if TYPE_CHECKING:
@@ -83,6 +83,7 @@ class Client(Session):
         command: str | Sequence[LocalPath | float],
         *,
         files: Files = (),
+        gitignore: bool | None = None,
         **options: Unpack[TaskOptions],
     ) -> Task:
         """Submits a bash command line, or a program and its arguments. Options are as for `submit`."""
@@ -90,21 +91,29 @@ class Client(Session):
         if not line.strip():
             raise ValueError("the command is empty")
         options["env"] = {**(options.get("env") or {}), "DEFAULT_COMMAND": line}
-        return self.submit("bash_task", files=files, **options)
+        return self.submit("bash_task", files=files, gitignore=gitignore, **options)
 
-    def submit(self, type: LocalPath, *, files: Files = (), **options: Unpack[TaskOptions]) -> Task:
+    def submit(
+        self,
+        type: LocalPath,
+        *,
+        files: Files = (),
+        gitignore: bool | None = None,
+        **options: Unpack[TaskOptions],
+    ) -> Task:
         """Submits a task of this type, or from a file: a `Path`, or a text such as "./flow.toml".
 
         The options are `env`, `cpus`, `memory`, `gpus`, `pids`, and every field of `POST /task/`
         in snake case, such as `name`, `tags`, `timeout`, `retries`, `on_lost` and `after`.
         `here=True` runs the task in your directory and with your environment.
         `secrets=["HF_TOKEN"]` passes that variable encrypted, and masks it in the task's logs.
+        `gitignore=False` also sends the files that Git ignores.
         """
         name, own = read_type_file(type) if is_path(type) else (str(type), [])
         fields = with_caller(fields_of({"type": name, **options}))
         started_at = time.time_ns() // 1_000_000
-        uploads = uploads_of(sources_of(files))
-        for warning in earlier_results(uploads):
+        uploads = uploads_of(sources_of(files), gitignore=gitignore)
+        for warning in warnings_of(uploads):
             self._warn_once(warning)
         sent = self._last_sent = sent_of(uploads, started_at, self._last_sent)
         [result] = self._submit([Submission(fields, [*own, *uploads])])

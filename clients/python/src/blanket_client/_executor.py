@@ -58,6 +58,7 @@ class Executor(concurrent.futures.Executor):
         requirements: Requirements | None = None,
         modules: Iterable[str | ModuleType] = (),
         files: Files = (),
+        gitignore: bool | None = None,
         on_lost: OnLost = "skip",
         detach: bool = False,
         follow: bool = False,
@@ -71,7 +72,7 @@ class Executor(concurrent.futures.Executor):
             raise TypeError(f"pass client=Client({min(misplaced)}=...) instead")
         fields = {"type": "bash_task", "timeout": 0, "onLost": on_lost} | fields_of(options)
         client = client or Client()
-        self._template = Template(client, fields, python, requirements, modules, files)
+        self._template = Template(client, fields, python, requirements, modules, files, gitignore)
         self._patience = client._cluster.patience
         self._is_detached = detach
         self._max_workers = max_workers

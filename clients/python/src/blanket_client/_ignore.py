@@ -30,6 +30,8 @@ class Rule:
     pattern: re.Pattern[str]
     is_negated: bool
     is_for_directories: bool
+    # As it was written, but from the top of the tree.
+    text: str
 
 
 def parse_rules(text: str, prefix: str = "") -> list[Rule]:
@@ -43,17 +45,27 @@ def parse_rules(text: str, prefix: str = "") -> list[Rule]:
             tokens.pop()
         if tokens and not line.startswith("#"):
             pattern = re.compile(re.escape(_bytewise(prefix)) + _translate(tokens), re.S | re.A)
-            rules.append(Rule(pattern, line.startswith("!"), is_for_directories))
+            written = _bytewise(prefix) + "".join(tokens).removeprefix("/")
+            rules.append(Rule(pattern, line.startswith("!"), is_for_directories, written))
     return rules
 
 
-def is_ignored(rules: Sequence[Rule], path: str, is_directory: bool) -> bool:
-    """The last rule that matches decides."""
+def last_match(rules: Sequence[Rule], path: str, is_directory: bool) -> Rule | None:
     path = _bytewise(path)
     for rule in reversed(rules):
         if (is_directory or not rule.is_for_directories) and rule.pattern.fullmatch(path):
-            return not rule.is_negated
-    return False
+            return rule
+    return None
+
+
+def is_ignored(rules: Sequence[Rule], path: str, is_directory: bool) -> bool:
+    match = last_match(rules, path, is_directory)
+    return match is not None and not match.is_negated
+
+
+def has_negation_in(rules: Sequence[Rule], directory: str) -> bool:
+    """Whether a pattern such as `!data/small.csv` names something in the directory."""
+    return any(rule.is_negated and rule.text.startswith(_bytewise(directory)) for rule in rules)
 
 
 def _bytewise(text: str) -> str:

@@ -18,6 +18,7 @@ from pathlib import Path
 from ._errors import log
 from ._git import is_in_repository, is_object
 from ._links import inner_text
+from ._record import Record
 from ._uploads import RESERVED
 from ._versions import (
     MS_NS,
@@ -26,6 +27,7 @@ from ._versions import (
     Version,
     edited_at,
     is_directory,
+    paths_below,
     version_at,
     versions_below,
 )
@@ -130,6 +132,14 @@ class Merge:
             for name, one in (sent.inputs.items() if self.root == self._download.top else ())
             if Path(one.origin) == self.root / name
         }
+        self._left_out = {
+            name
+            for name, origin in (sent.left_out.items() if self.root == self._download.top else ())
+            if Path(origin) == self.root / name
+        }
+        self._holders = {above.as_posix() for one in self._left_out for above in Path(one).parents}
+        self._record = Record(self.root)
+        self._written: list[str] = []
         self._edited = set(filter(self._is_edited, self._inputs))
         # A result must not look newer than an edit that the task has not seen.
         self.latest = sent.at if self._edited else math.inf
@@ -185,7 +195,22 @@ class Merge:
         # A file behind a link is not in this directory.
         return at if old.parent.resolve() == old.parent else None
 
-    def run(self, new: Path, name: str = ".") -> None:
+    def _is_unsent(self, name: str) -> bool:
+        """Whether an upload in place left out this path, or something in it."""
+        if not self._left_out or not os.path.lexists(self.root / name):
+            return False
+        above = (one.as_posix() for one in [Path(name), *Path(name).parents])
+        is_inside = name not in self._inputs and not self._left_out.isdisjoint(above)
+        return is_inside or name in self._holders
+
+    def run(self, new: Path) -> None:
+        try:
+            self._entry(new, ".")
+        finally:
+            if self.is_source and self.root == self._download.top:
+                self._record.add(self._written)
+
+    def _entry(self, new: Path, name: str) -> None:
         old = self.root / name
         is_repository = new.name.lower() == ".git" and (is_directory(new) or is_directory(old))
         if is_repository and (name in self._inputs or os.path.lexists(old)):
@@ -194,21 +219,29 @@ class Merge:
             self._directory(new, name)
         elif name in self._touched:
             if not self._is_edited(name) and not old.is_symlink():
+                if self._record.has_result(name):
+                    self._written.append(name)
                 _copy_times(new.stat(), old)
         elif self.is_conflict(new, name):
             kept = _backup_name(old, "task-")
             _move(new, kept)
             message = "conflict: kept your changes to %s, and saved the task's version as %s"
+            if self._is_unsent(name):
+                message = (
+                    "conflict: the task did not get your %s; kept it, and saved the task's as %s"
+                )
             log.warning(message, old, kept.name)
         else:
+            paths = paths_below(new) if self.is_source else []
             replace(new, old)
+            self._written += (Path(name, one).as_posix() for one in paths)
 
     def _directory(self, new: Path, name: str) -> None:
         old, seen = self.root / name, new.stat()
         if was_deleted := not old.exists():
             old.mkdir(stat.S_IMODE(seen.st_mode))
         for child in sorted(os.listdir(new)):
-            self.run(new / child, Path(name, child).as_posix())
+            self._entry(new / child, Path(name, child).as_posix())
         if was_deleted and not os.listdir(old):
             old.rmdir()
         elif name != "." and name not in self._inputs:
@@ -220,14 +253,15 @@ class Merge:
 
     def is_conflict(self, new: Path, name: str) -> bool:
         sent = self._inputs.get(name)
-        if sent is None and self._later_edit(name) is None:
+        is_unsent = self._is_unsent(name)
+        if sent is None and not is_unsent and self._later_edit(name) is None:
             return False
         ours = version_at(self.root / name)
         if ours and ours.kind == stat.S_IFLNK:
             ours = ours._replace(content=inner_text(self.root, name, ours.content) or ours.content)
         if ours == version_at(new):
             return False
-        if sent is None or ours != sent.version:
+        if sent is None or is_unsent or ours != sent.version:
             return True
         was_directory = sent.version.kind == stat.S_IFDIR
         return was_directory and any(f"{one}/".startswith(f"{name}/") for one in self._edited)

@@ -26,7 +26,7 @@ from ._ignore import parse_rules
 from ._options import with_caller
 from ._runner import CALLS_DIRECTORY, SPAWNED_MODULE
 from ._unpickle import VERSION
-from ._uploads import Files, LocalPath, Upload, earlier_results, sources_of, uploads_of
+from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of, warnings_of
 from ._versions import NOTHING_SENT, sent_of
 from ._windows import with_slashes
 
@@ -53,9 +53,15 @@ class Template:
         requirements: Requirements | None,
         modules: Iterable[str | ModuleType],
         files: Files,
+        gitignore: bool | None,
     ) -> None:
         self._client, self._fields = client, fields
-        self._dated = [(os.path.abspath(local), path) for local, path in sources_of(files)]
+        sources = sources_of(files)
+        self._dated = [(os.path.abspath(local), path) for local, path in sources]
+        self._gitignore = gitignore
+        # An absolute path hides that the user wrote "." or "..".
+        dots = [local for local, _ in sources if not local.strip("./\\")]
+        self._current = os.path.abspath(dots[0] if dots else ".")
         self._undated = list(dict.fromkeys(_module_sources(modules)))
         if isinstance(requirements, str | os.PathLike):
             self._undated.append((os.path.abspath(requirements), REQUIREMENTS_FILE))
@@ -93,8 +99,9 @@ class Template:
 
     def _upload(self) -> None:
         read_at = time.time_ns()
-        files = uploads_of(self._dated, parse_rules("__pycache__/"), self._undated)
-        for warning in earlier_results(files):
+        rules = parse_rules("__pycache__/")
+        files = uploads_of(self._dated, rules, self._undated, self._gitignore, self._current)
+        for warning in warnings_of(files):
             self._client._warn_once(warning)
         uploads = [*files, Upload(RUNNER_FILE, _runner_zip())]
         blobs = Submission({}, uploads).blobs()

@@ -14,6 +14,7 @@ from typing import Any
 from ._blobs import blob_of
 from ._errors import BlanketError, Json, log
 from ._ignore import Rule, is_ignored, parse_rules
+from ._selection import private_kind, tracker
 from ._settings import read_text
 from ._uploads import LocalPath, Upload, bundle
 from ._windows import with_slashes
@@ -159,6 +160,12 @@ def _filter(file: Path, pattern: str) -> Callable[[Path], bool]:
         text = read_text(own, "UPLOAD_INVALID") if own.exists() else ""
         return outer + parse_rules(text, prefix)
 
+    tracker_in = cache(tracker)
+
+    def is_tracked(path: Path) -> bool:
+        top = next(one for one in path.parents if one == root or os.path.exists(one / ".git"))
+        return tracker_in(top)(path.relative_to(top).as_posix())
+
     @cache
     def leaves_out(path: Path) -> bool:
         if path == root:
@@ -171,6 +178,9 @@ def _filter(file: Path, pattern: str) -> Callable[[Path], bool]:
             return True
         is_directory = path.is_dir() and not path.is_symlink()
         if is_ignored(rules_for(path.parent), path.relative_to(root).as_posix(), is_directory):
+            return True
+        if private_kind(path.name, is_directory, lambda: is_tracked(path)):
+            log.warning("leaving out %s; to send it, name it in files_to_include", path)
             return True
         if is_environment := os.path.exists(path / "pyvenv.cfg"):
             log.warning("leaving out %s, because a virtual environment cannot move", path)

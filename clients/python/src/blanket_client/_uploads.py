@@ -11,16 +11,17 @@ import tarfile
 import zlib
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any
 
 from ._blobs import Blob, blob_of, read_unchanged
 from ._errors import BlanketError, Json, log
 from ._hash_cache import cached
-from ._ignore import Rule, is_ignored, parse_rules
+from ._ignore import Rule
 from ._links import inner_text, read_link, stays_inside
-from ._settings import read_text
+from ._record import Record
+from ._selection import LeftOut, Scope, Verdict, left_out_text, top_scope
 from ._settle import Disks
 from ._windows import mode_of, warn_of_crlf, with_slashes
 
@@ -33,6 +34,8 @@ Source = tuple[str, str]
 RESERVED = {"blanket.progress", "blanket.order"} | {
     f"blanket.{stream}.{kind}" for stream in ("stdout", "stderr") for kind in ("log", "hole")
 }
+# They often stay in a directory whose contents are ignored.
+PLACEHOLDERS = (".gitignore", ".gitkeep")
 PART_BYTES = 1 << 20
 # A task's limit. Each list of times counts as one.
 UPLOADS_MAX = 100
@@ -79,6 +82,8 @@ class Upload:
     # The local file or directory, and what was sent of it. The root's entry has an empty path.
     local: str = ""
     entries: Sequence[Entry] = ()
+    # What the rules left out of a tree, and no other upload sends.
+    left_out: Sequence[LeftOut] = ()
 
     @property
     def is_dated(self) -> bool:
@@ -108,15 +113,23 @@ def sources_of(files: Files) -> list[Source]:
 
 
 def uploads_of(
-    dated: Sequence[Source], rules: Sequence[Rule] = (), undated: Sequence[Source] = ()
+    dated: Sequence[Source],
+    rules: Sequence[Rule] = (),
+    undated: Sequence[Source] = (),
+    gitignore: bool | None = None,
+    current: str = ".",
 ) -> list[Upload]:
+    """`undated` are modules, which need their built files. `current` is the user's directory."""
     sources = [*dated, *undated]
     trees = [source for source in sources if os.path.isdir(source[0])]
     singles = [_file_upload(*source) for source in sources if source not in trees]
     parts = []
     for root, path in trees:
-        entries = Scan(root, path, {Path(other) for _, other in sources}).run(rules)
-        parts += _tree_uploads(root, path, entries, (PARTS_MAX - len(singles)) // len(trees))
+        taken = {Path(other) for _, other in sources}
+        scan = Scan(root, path, taken, gitignore if (root, path) in dated else False, current)
+        room = (PARTS_MAX - len(singles)) // len(trees)
+        *first, last = _tree_uploads(root, path, scan.run(rules), room)
+        parts += [*first, replace(last, left_out=scan.unsent())]
     named = set(dated)
     warn_of_crlf(
         {
@@ -143,7 +156,18 @@ def bundle(directory: str, files: Mapping[str, str]) -> list[Upload]:
     return [Upload(directory, blob_of(partial(_pack, "", entries)), ["unpack"])]
 
 
-def earlier_results(uploads: Iterable[Upload]) -> Iterator[str]:
+def warnings_of(uploads: Sequence[Upload]) -> Iterator[str]:
+    left_out = [
+        LeftOut(posixpath.join(with_slashes(upload.local), path).removeprefix("./"), cause)
+        for upload in uploads
+        for path, cause in upload.left_out
+    ]
+    if names := left_out_text(left_out):
+        yield f"not sending {names}; to send a path, name it in files=."
+    yield from _earlier_results(uploads)
+
+
+def _earlier_results(uploads: Iterable[Upload]) -> Iterator[str]:
     """A warning for each tree that takes along files from a directory with a task's log."""
     for upload in uploads:
         parents = {posixpath.dirname(entry.path) for entry in upload.entries if entry.file_mode}
@@ -212,14 +236,19 @@ class Scan:
     destination: str
     # The destinations of all sources. Each one takes the place of a link.
     taken: Container[Path] = ()
+    gitignore: bool | None = None
+    current: str = "."
+    left_out: list[LeftOut] = field(default_factory=list)
     entries: list[Entry] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
 
     def run(self, rules: Sequence[Rule]) -> list[Entry]:
-        self._directory("", rules)
+        real = Path(self.root).resolve()
+        is_current = not self.root.strip("./\\") or real == Path(os.path.realpath(self.current))
+        gitignore = False if real.name == ".git" else self.gitignore
+        self._directory("", top_scope(gitignore, is_current, rules), "sent")
         # Without the links that are left out, the others can lead elsewhere.
         links = {entry.path: entry.target for entry in self.entries if entry.target}
-        real = Path(self.root).resolve()
         for path, text in links.items():
             if not stays_inside(real, path, text, links.get):
                 self._refuse_link(path, text)
@@ -232,26 +261,70 @@ class Scan:
             )
         return self.entries
 
-    def _directory(self, prefix: str, rules: Sequence[Rule]) -> None:
+    def unsent(self) -> list[LeftOut]:
+        """What no other upload sends. Refuses a directory of which Git has left nothing."""
+        unsent = [
+            one for one in self.left_out if Path(self.destination, one.path) not in self.taken
+        ]
+        ignored = [one for one in unsent if one.cause == "ignored"]
+        has_work = any(
+            not stat.S_ISDIR(entry.mode) and posixpath.basename(entry.path) not in PLACEHOLDERS
+            for entry in self.entries
+        )
+        if ignored and not has_work and unsent == self.left_out and self.gitignore is None:
+            raise BlanketError(
+                f"git ignores every file in {self.root} ({left_out_text(ignored)}); "
+                "send them with gitignore=False, or name some in files=.",
+                "UPLOAD_INVALID",
+            )
+        return unsent
+
+    @cached_property
+    def _record(self) -> Record:
+        return Record(Path(self.root))
+
+    def _directory(self, prefix: str, outer: Scope, own: Verdict) -> None:
         directory = Path(self.root, prefix)
-        if (file := directory / ".blanketignore").exists():
-            rules = [*rules, *parse_rules(read_text(file, "UPLOAD_INVALID"), prefix)]
-        for found in sorted(os.scandir(directory), key=lambda found: found.name):
+        listed = sorted(os.scandir(directory), key=lambda found: found.name)
+        scope = outer.enter(directory, prefix, any(one.name == ".git" for one in listed), own)
+        for found in listed:
             path = prefix + found.name
             try:
-                if not is_ignored(rules, path, found.is_dir(follow_symlinks=False)):
-                    self._entry(path, found.path, rules)
+                marked = f"{path}/" if found.is_dir(follow_symlinks=False) else path
+                verdict = scope.judge(marked)
+                if not self._leaves_out(marked, scope, verdict):
+                    self._entry(path, found.path, scope, verdict)
             except OSError as error:
                 self.problems.append(f"{found.path} ({error.strerror or error})")
 
-    def _entry(self, path: str, local: str, rules: Sequence[Rule]) -> None:
+    def _leaves_out(self, path: str, scope: Scope, verdict: Verdict) -> bool:
+        """Results in place are sent although Git ignores them, or the next run would start over."""
+        if verdict in ("sent", "wanted"):
+            return False
+        # Every download replaces these.
+        if self.destination == "." and path.lower() in RESERVED:
+            return True
+        if verdict == "ignored" and (
+            self._record.has_result(path) or (path.endswith("/") and scope.has_wanted_in(path))
+        ):
+            return False
+        self.left_out.append(LeftOut(path, verdict))
+        return True
+
+    def _entry(self, path: str, local: str, scope: Scope, verdict: Verdict) -> None:
         seen = os.lstat(local)
         if self.destination == "." and path.lower() in RESERVED:
             log.warning("leaving out %s, because Blanket uses that name", local)
         elif stat.S_ISDIR(seen.st_mode):
             entries, problems = len(self.entries), len(self.problems)
             self.entries.append(Entry(path, seen))
-            self._directory(f"{path}/", rules)
+            left_out = len(self.left_out)
+            self._directory(f"{path}/", scope, verdict)
+            is_empty = len(self.entries) == entries + 1
+            if is_empty and any(one.cause == "ignored" for one in self.left_out[left_out:]):
+                # As in Git, a directory of nothing but ignored files is ignored itself.
+                self.entries.pop()
+                self.left_out[left_out:] = [LeftOut(f"{path}/", "ignored")]
             if len(self.problems) > problems and Path(local, "pyvenv.cfg").exists():
                 del self.entries[entries:], self.problems[problems:]
                 log.warning("leaving out %s, because a virtual environment cannot move", local)

@@ -40,26 +40,31 @@ class Sent(NamedTuple):
     inputs: Mapping[str, Input]
     # In Unix milliseconds.
     at: int
+    # The absolute local paths that the uploads left out, by their path in the task's directory.
+    left_out: Mapping[str, str]
 
 
-NOTHING_SENT = Sent({}, 0)
+NOTHING_SENT = Sent({}, 0, {})
 
 
 def sent_of(uploads: Iterable[Upload], at: int, earlier: Sent) -> Sent:
     """Shares equal inputs with an earlier submission, so that a sweep takes little memory."""
     inputs = {}
+    left_out = {}
     for upload in uploads:
         local = Path(upload.local)
         # If the user named a link, a download beside it must leave that link alone.
         is_named = upload.path != "." and local.name != ".."
         origin = local.parent.resolve() / local.name if is_named else local.resolve()
+        for unsent, _ in upload.left_out:
+            left_out[Path(upload.path, unsent).as_posix()] = str(origin / unsent)
         for entry in upload.entries:
             name, seen = sys.intern(Path(upload.path, entry.path).as_posix()), entry.seen
             path = origin / entry.path
             version = _version_of(entry, path)
             one = Input(str(path), version, seen.st_size, seen.st_mtime_ns, upload.is_dated)
             inputs[name] = earlier.inputs[name] if earlier.inputs.get(name) == one else one
-    return Sent(inputs, at)
+    return Sent(inputs, at, earlier.left_out if left_out == earlier.left_out else left_out)
 
 
 def _version_of(entry: Entry, path: Path) -> Version:
@@ -87,12 +92,17 @@ def version_at(path: Path) -> Version | None:
     return _version_of(entry, path)
 
 
-def versions_below(root: Path) -> dict[Path, Version | None]:
+def paths_below(root: Path) -> list[Path]:
+    """Relative to `root`, which is the first. Follows no link."""
     paths = [root]
     for path in paths:
         if is_directory(path):
             paths += path.iterdir()
-    return {path.relative_to(root): version_at(path) for path in paths}
+    return [path.relative_to(root) for path in paths]
+
+
+def versions_below(root: Path) -> dict[Path, Version | None]:
+    return {path: version_at(root / path) for path in paths_below(root)}
 
 
 def is_directory(path: Path) -> bool:

@@ -35,25 +35,26 @@ export function Uploads(props: PartProps) {
 function Files({ draft: { uploads }, problems, onChange }: PartProps) {
   const [isOver, setOver] = useState(false);
   const [problem, setProblem] = useState<string>();
+  const [leftOut, setLeftOut] = useState("");
 
-  function add(added: readonly Upload[]): void {
+  function add(added: readonly Upload[], names = ""): void {
     const all = [
       ...uploads.filter(({ path }) => !added.some((each) => each.path === path)),
       ...added,
     ];
     const fits = all.filter((upload) => "content" in upload).length <= limits.uploadFilesMax;
     setProblem(fits ? undefined : tooMany);
+    setLeftOut(fits ? names : "");
     if (fits) onChange({ uploads: all }, "files");
   }
   const fail = (error: unknown) => setProblem(messageOf(error));
   function onDrag(event: DragEvent): void {
     event.preventDefault();
     setOver(event.type === "dragover");
-    if (event.type === "drop" && event.dataTransfer) dropped(event.dataTransfer).then(add, fail);
+    if (event.type === "drop" && event.dataTransfer)
+      dropped(event.dataTransfer).then((found) => add(found.uploads, found.leftOut), fail);
   }
 
-  // A directory is stored as several parts with one path.
-  const byPath = Map.groupBy(uploads, ({ path }) => path);
   return (
     <div class="field">
       <label
@@ -77,6 +78,22 @@ function Files({ draft: { uploads }, problems, onChange }: PartProps) {
           }}
         />
       </label>
+      <Rows uploads={uploads} onChange={onChange} />
+      {leftOut !== "" && (
+        <small class="muted" role="status">
+          Left out {leftOut}. To send a path, add <code>!PATH</code> to the folder's .blanketignore.
+        </small>
+      )}
+      <Problem text={problem ?? problems["files"]} />
+    </div>
+  );
+}
+
+function Rows({ uploads, onChange }: Omit<ExecutableProps, "upload">) {
+  // A directory is stored as several parts with one path.
+  const byPath = Map.groupBy(uploads, ({ path }) => path);
+  return (
+    <>
       {[...byPath].map(([path, parts]) => (
         <div key={path} class="submit-file">
           <Icon name={parts.some((part) => "unpack" in part) ? "folder" : "file"} />
@@ -98,8 +115,7 @@ function Files({ draft: { uploads }, problems, onChange }: PartProps) {
           </button>
         </div>
       ))}
-      <Problem text={problem ?? problems["files"]} />
-    </div>
+    </>
   );
 }
 
@@ -141,30 +157,20 @@ function chosen({ files }: HTMLInputElement): Promise<readonly Upload[]> {
   return Promise.all([...(files ?? [])].map((file) => uploadOf(file.name, file)));
 }
 
-async function dropped({ items }: DataTransfer): Promise<readonly Upload[]> {
+async function dropped({ items }: DataTransfer) {
   // The browser empties the list as soon as the event's handler returns.
   const roots = [...items].map((item) => [item.webkitGetAsEntry(), item.getAsFile()] as const);
   const uploads: Upload[] = [];
+  const leftOut: string[] = [];
+  async function add(path: string, file: File): Promise<void> {
+    if (uploads.length > limits.uploadFilesMax) throw new Error(tooMany);
+    uploads.push(await uploadOf(path, file));
+  }
   for (const [entry, file] of roots) {
-    if (entry?.isDirectory) await collect(entry, uploads);
-    else if (file) uploads.push(await uploadOf(file.name, file));
+    if (entry?.isDirectory) {
+      const { listFolder } = await import("./folder.ts");
+      leftOut.push(await listFolder(entry as FileSystemDirectoryEntry, add));
+    } else if (file) await add(file.name, file);
   }
-  return uploads;
-}
-
-async function collect(entry: FileSystemEntry, uploads: Upload[]): Promise<void> {
-  if (uploads.length > limits.uploadFilesMax) throw new Error(tooMany);
-  if (entry.isFile) {
-    const file = await new Promise<File>((resolve, reject) =>
-      (entry as FileSystemFileEntry).file(resolve, reject),
-    );
-    uploads.push(await uploadOf(entry.fullPath.slice(1), file));
-    return;
-  }
-  const reader = (entry as FileSystemDirectoryEntry).createReader();
-  const next = () =>
-    new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
-  for (let batch = await next(); batch.length > 0; batch = await next()) {
-    for (const child of batch) await collect(child, uploads);
-  }
+  return { uploads, leftOut: leftOut.filter(Boolean).join("; ") };
 }

@@ -31,7 +31,9 @@ async function repository(flags = "") {
   needs("git");
   const project = await createRoundTrip({ a: "1", "dir/b": "1" });
   sh(project.root, `git init -qb main ${flags}; git add .; git commit -qm one; git branch old`);
-  return project;
+  const files = [".", ".git"];
+  const start = (options) => project.start({ ...options, files });
+  return { ...project, start, run: (options) => project.run({ ...options, files }) };
 }
 
 const commit = "echo 2 > a; git commit -qam two; git branch -qD old";

@@ -98,11 +98,11 @@ describe("scanning", () => {
 
   it("warns of the files that an ignore file above the directory would leave out", async () => {
     const current = await tree({
-      ".blanketignore": ".env\n*.log\napp\n",
+      ".blanketignore": ".key\n*.log\napp\n",
       "app/.blanketignore": "/src/cache/\n",
       "app/src/.blanketignore": "!keep.log\nown.log\n",
       ...Object.fromEntries(
-        [".env", "cache/x", "keep.log", "main.c", "own.log"].map((name) => [`app/src/${name}`, ""]),
+        [".key", "cache/x", "keep.log", "main.c", "own.log"].map((name) => [`app/src/${name}`, ""]),
       ),
       "app/lib/main.c": "",
     });
@@ -113,7 +113,7 @@ describe("scanning", () => {
       return messages;
     }
     expect(warnings("app/src")).toEqual([
-      expect.stringContaining("sending app/src/.env, app/src/cache/x, because"),
+      expect.stringContaining("sending app/src/.key, app/src/cache/x, because"),
     ]);
     expect([warnings("app/lib"), warnings(".")]).toEqual([[], []]);
   });
@@ -130,6 +130,7 @@ describe("scanning", () => {
     const root = await tree({ "blanket.stdout.log": "" });
     expect(scanTree(root, { isAtTop: true })).toEqual({
       entries: [],
+      leftOut: [],
       skipped: [expect.stringContaining("blanket.stdout.log")],
     });
     expect(pathsIn(root)).toEqual(["blanket.stdout.log"]);

@@ -1,0 +1,110 @@
+/**
+ * The CLI and the JavaScript client send the same files of a directory. Uses real Git.
+ * @module-tag smoke
+ */
+import { execFile, execFileSync } from "node:child_process";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+
+import { launcher } from "../../support/cli.ts";
+import { needs } from "../../support/needs.ts";
+import { startTestNode } from "../../support/node.ts";
+import { createProject } from "../../support/project.ts";
+import { prepare, uploadScenarios, withoutIgnoreFiles } from "../../support/upload-scenarios.ts";
+
+needs("git");
+
+let node;
+beforeAll(async () => {
+  node = await startTestNode();
+});
+afterAll(() => node.dispose());
+
+const list = String.raw`find . -type f ! -name 'blanket.*' -printf '%P\0'`;
+const program = `
+  import { createClient } from "${new URL("../../../src/client/index.ts", import.meta.url).href}";
+  const [command, files, gitignore] = JSON.parse(process.argv[1]);
+  const client = createClient({ url: process.env.BLANKET_URL });
+  const task = { type: "bash_task", environment: { DEFAULT_COMMAND: command } };
+  const submitted = await client.submit(task, files, { gitignore: gitignore ?? undefined });
+  console.error(submitted.warnings.join("\\n"));
+  await client.follow(submitted.task.id, ({ bytes }) => process.stdout.write(bytes));
+  client.close();`;
+
+const clients = {
+  CLI: ({ files, gitignore }) => [
+    launcher,
+    "run",
+    ...files.flatMap((path) => ["-f", path]),
+    ...(gitignore === undefined ? [] : [gitignore ? "--gitignore" : "--no-gitignore"]),
+    "--follow",
+    "--",
+    list,
+  ],
+  JavaScript: ({ files, gitignore }) => [
+    process.execPath,
+    "--input-type=module",
+    "--eval",
+    program,
+    JSON.stringify([list, files, gitignore]),
+  ],
+};
+
+describe.each(Object.keys(clients))("%s", (client) => {
+  test.each(uploadScenarios)("$name", async (scenario) => {
+    const { home, env: ofGit } = await prepare(scenario);
+    const cwd = join(home, scenario.cwd);
+    const PATH = scenario.without_git ? home : process.env["PATH"];
+    const env = { ...process.env, ...ofGit, ...scenario.env, PATH, BLANKET_URL: node.url };
+    const [file, ...args] = clients[client](scenario);
+    const { error, out, err } = await new Promise((resolve) => {
+      execFile(file, args, { cwd, env }, (failure, stdout, stderr) =>
+        resolve({ error: failure, out: stdout, err: stderr }),
+      );
+    });
+    expect(error !== null, err).toBe(scenario.refused === true);
+    expect(withoutIgnoreFiles(out.split("\0"))).toEqual(scenario.sent ?? []);
+    for (const words of scenario.told) expect(err).toContain(words);
+  });
+});
+
+test.each(uploadScenarios.filter((one) => one.as_git))("Git agrees: $name", async (scenario) => {
+  const { home, env } = await prepare(scenario);
+  const listed = execFileSync("git", ["ls-files", "-zco", "--exclude-standard"], {
+    cwd: join(home, scenario.cwd),
+    env: { PATH: process.env["PATH"], ...env },
+    encoding: "utf8",
+  });
+  expect(withoutIgnoreFiles(listed.split("\0"))).toEqual(scenario.sent);
+});
+
+test("edit, retry and schedules follow the rule, and a key survives a change of ignored files", async () => {
+  const { write, start, blanket } = await createProject(node.url, {
+    ".gitignore": "key\n*.pyc",
+    ".env": "",
+    key: "",
+    a: "",
+  });
+  const first = await blanket("run -f . --key same --name later --in 1h -q", "ls -A; false");
+  write({ key: "changed", ".git/HEAD": "", "cache/a.pyc": "" });
+  const again = await blanket("run -f . --key same --name later --in 1h -q", "ls -A; false");
+  expect(again.out).toBe(first.out);
+  expect((await blanket("edit later -f . --no-gitignore --in 0s")).err).toContain(".env, .git/;");
+  expect((await start("logs later --follow").ended).out).toMatch(/^key$/m);
+  expect((await start("retry later -f . --follow").ended).out).not.toMatch(/^(key|\.env|\.git)$/m);
+  expect((await blanket("schedule add nightly @daily -f .", "true")).err).toContain("cache/, key;");
+  expect((await start("run -f . --gitignore --no-gitignore", "true").ended).code).toBe(2);
+});
+
+test("an applied type includes no .git or dotenv file that it does not name", async () => {
+  const { blanket } = await createProject(node.url, {
+    "listing.toml": `command = ${JSON.stringify(list)}\nfiles_to_include = [["lib"], ["lib/.env.named"]]`,
+    ...Object.fromEntries(["a", ".env", ".env.named", ".git/config"].map((n) => [`lib/${n}`, ""])),
+  });
+  expect((await blanket("apply listing.toml")).err).toContain("leaving out lib/.env, lib/.git;");
+  const { out } = await blanket("submit listing --follow");
+  expect(out.split("\0").filter((path) => /env|git/.test(path))).toEqual([
+    expect.stringContaining(".env.named"),
+  ]);
+});
