@@ -27,7 +27,7 @@ import { keeperStarts } from "./keeper-starts.ts";
 import { latency } from "./latency.ts";
 import { overload } from "./load/overload.ts";
 import { memory } from "./memory.ts";
-import { output } from "./output.ts";
+import { maskedOutput, output } from "./output.ts";
 import { planTime } from "./placement/plan-time.ts";
 import { trace } from "./placement/trace.ts";
 import { psStart } from "./ps-start.ts";
@@ -51,6 +51,7 @@ await runBench([
   accepted,
   keeperStarts,
   output,
+  maskedOutput,
   psStart,
   packagedPs,
   memory,

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { rmSync, statSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
@@ -10,6 +10,7 @@ import { memoryMb } from "./process-facts.ts";
 
 const run = promisify(execFile);
 const rounds = 3;
+const maskedRounds = 7;
 const sampleMs = 50;
 
 /** The task's time is from its start to its end, which includes writing all of its output. */
@@ -50,10 +51,48 @@ export const output: Figure = {
     }),
 };
 
-async function runTask({ url }: BenchNode, command: string, bytes: number): Promise<number> {
+/** Real keys begin with letters that ordinary text is full of. */
+const prefixes = ["hf_", "sk-", "ghp_", "AKIA", "eyJ", "tok", "e", "t", "0", "/"];
+
+export const maskedOutput: Figure = {
+  id: "masked-output",
+  title: "A task that writes a lot of output, and has values to mask",
+  measure: () =>
+    withNode(1, async (node) => {
+      const bytes = 1e8;
+      const file = join(node.directory, "text");
+      const text = readFileSync(new URL("../../docs/rest.md", import.meta.url));
+      writeFileSync(file, Buffer.alloc(bytes, text));
+      const flags = prefixes.map(
+        (prefix, at) => `--env=TOKEN_${at}=${prefix}QXJ7kPw2ZLm9RtB4vNc8HsY6dGf3WqE${at}`,
+      );
+      const counts = [0, 1, flags.length];
+      const bestMs = counts.map(() => Infinity);
+      for (let round = 0; round < maskedRounds; round += 1) {
+        for (const [at, count] of counts.entries()) {
+          const ms = await runTask(node, `cat '${file}'`, bytes, flags.slice(0, count));
+          bestMs[at] = Math.min(bestMs[at] ?? ms, ms);
+        }
+      }
+      const [plainMs = 0, oneMs = 0, tenMs = 0] = bestMs;
+      const budget = { atMost: 2 };
+      return [
+        { what: "100 MB of text", value: plainMs, unit: "ms", note: `best of ${maskedRounds}` },
+        { what: "with one value, against none", value: oneMs / plainMs, unit: "×", budget },
+        { what: "with ten values, against none", value: tenMs / plainMs, unit: "×", budget },
+      ];
+    }),
+};
+
+async function runTask(
+  { url }: BenchNode,
+  command: string,
+  bytes: number,
+  flags: readonly string[] = [],
+): Promise<number> {
   const env = { ...process.env, BLANKET_URL: url, BLANKET_CONFIG: "/dev/null" };
   const blanket = async (...args: string[]) => (await run(launcher, args, { env })).stdout;
-  const id = (await blanket("run", "-q", "--", command)).trim();
+  const id = (await blanket("run", "-q", ...flags, "--", command)).trim();
   await blanket("wait", id);
   const task = (await (await fetch(`${url}/task/${id}`)).json()) as Record<string, string>;
   const { size } = statSync(join(task["resultDir"] ?? "", "blanket.stdout.log"));

@@ -166,6 +166,7 @@ function close(state: State, opening: TapOpening, done: () => void): void {
   done();
 }
 
+const echoMs = 10;
 const scratch = Buffer.allocUnsafeSlow(64 * 1024);
 
 function openSource(
@@ -185,15 +186,25 @@ function openSource(
     log?.write(forLog(bytes, isLast));
   }
 
+  // The echo of a key must not wait for the next one because a value begins with that letter.
+  const showEcho = (): void => pass(masker.releaseShortTail());
+  const echo = io.terminal && secrets.length > 0 ? setTimeout(showEcho, echoMs) : undefined;
+
+  function flush(): void {
+    clearTimeout(echo);
+    pass(masker.end(), true);
+  }
+
   function copy(): boolean {
     let count = 0;
     codeOf(() => (count = readSync(file, scratch)));
     if (count > 0) pass(masker.push(scratch.subarray(0, count)));
+    echo?.refresh();
     return count > 0;
   }
 
   const watch = calls.watch(file, () => copy() && changed());
-  return { watch, log, copy, pass, flush: () => pass(masker.end(), true) };
+  return { watch, log, copy, pass, flush };
 }
 
 /** A terminal ends its lines with CR LF, which a log should not have. */

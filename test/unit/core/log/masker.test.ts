@@ -4,10 +4,25 @@
  */
 import { spawnSync } from "node:child_process";
 
-import { array, assert, constantFrom, nat, property, string } from "fast-check";
+import {
+  array,
+  assert,
+  constant,
+  constantFrom,
+  nat,
+  oneof,
+  property,
+  string,
+  tuple,
+} from "fast-check";
 import { expect, test } from "vitest";
 
-import { createMasker, formsToMask, maskText } from "../../../../src/core/log/masker.ts";
+import {
+  createMasker,
+  formsToMask,
+  maskText,
+  withoutRestOfValue,
+} from "../../../../src/core/log/masker.ts";
 import { needs } from "../../../support/needs.ts";
 
 const unit = constantFrom("a", "a", "b", "\n", "é");
@@ -25,9 +40,22 @@ function model(text: string, secrets: string[]) {
   return result;
 }
 
+/** Values that are long enough to be found by samples, in text that is made of their parts. */
+const withLongValues = array(string({ unit, minLength: 6, maxLength: 45, size: "max" }), {
+  minLength: 1,
+  maxLength: 3,
+}).chain((secrets) => {
+  const whole = constantFrom(...secrets);
+  const start = tuple(whole, nat(45)).map(([value, length]) => value.slice(0, length));
+  const filler = nat(40).map((length) => "z".repeat(length));
+  const text = array(oneof(whole, start, filler)).map((parts) => parts.join(""));
+  return tuple(constant(secrets), text);
+});
+const cases = oneof(tuple(values, output), withLongValues);
+
 test("any chunking gives the result of the model", () => {
   assert(
-    property(values, output, array(nat(7)), (secrets, text, sizes) => {
+    property(cases, array(oneof(nat(7), nat(80))), ([secrets, text], sizes) => {
       const masker = createMasker(secrets);
       const bytes = Buffer.from(text);
       const parts = [];
@@ -45,7 +73,7 @@ test("any chunking gives the result of the model", () => {
 
 test("only a tail that could begin a value is held back", () => {
   assert(
-    property(values, output, (secrets, text) => {
+    property(cases, ([secrets, text]) => {
       const masker = createMasker(secrets);
       masker.push(Buffer.from(text));
       const rest = Buffer.from(masker.end()).toString();
@@ -57,6 +85,14 @@ test("only a tail that could begin a value is held back", () => {
   );
 });
 
+test("a terminal shows at most a quarter of a value that comes slowly", () => {
+  const masker = createMasker(["hf_0123456789abcdef"]);
+  const type = (text: string) =>
+    Buffer.concat([masker.push(Buffer.from(text)), masker.releaseShortTail()]).toString();
+  const shown = ["h", "i ", "h", "f_0", "1", "23456789abcdef", " h"].map(type);
+  expect(shown).toEqual(["h", "i ", "h", "f_0", "", "***", " h"]);
+});
+
 test.each([
   ["x abcdef y", ["abcd", "cdef"], "x *** y"],
   ["abab", ["ab"], "******"],
@@ -64,6 +100,15 @@ test.each([
   ["\uFEFFone\ntwo one", ["one\ntwo", ""], "\uFEFF*** one"],
 ])("%j with %j", (text, secrets, masked) => {
   expect(maskText(text, secrets)).toBe(masked);
+});
+
+test.each([
+  ["89abcdef and more", "*** and more"],
+  ["f and more", "f and more"],
+  ["", ""],
+])("a stream that lost its start and goes on with %j", (text, shown) => {
+  const rest = withoutRestOfValue(Buffer.from(text), ["cdef", "hf_0123456789abcdef"]);
+  expect(Buffer.from(rest).toString()).toBe(shown);
 });
 
 test.each([
