@@ -11,6 +11,7 @@ import { createIdleGc } from "./idle-gc.ts";
 import type { Past } from "./journal-lines.ts";
 import { openJournal, readJournal } from "./journal.ts";
 import { createKeeper } from "./keeper.ts";
+import { copyMasked } from "./output/standby-masker.ts";
 import { closeInheritedFiles } from "./process/inherited-files.ts";
 import { loadNative } from "./process/load-native.ts";
 import { readProcess } from "./process/processes.ts";
@@ -21,7 +22,7 @@ import { setLongTimeout } from "./timer.ts";
  * The keeper's entry point: `main.ts [--connected] [--fork] [--temporary] [--directory NAME]
  * DATA-DIRECTORY`. With `--connected`, file descriptor 3 is a socket to the daemon that started it.
  * `--fork` disables koffi. `--directory` names the keeper's directory in the data directory
- * (`keeper`).
+ * (`keeper`). `main.ts --standby` is the masking program of a standby, and no keeper.
  */
 
 /** Exit code when another keeper is running for this data directory. */
@@ -33,6 +34,7 @@ const { values: flags, positionals } = parseArgs({
   options: {
     connected: { type: "boolean" },
     fork: { type: "boolean" },
+    standby: { type: "boolean" },
     temporary: { type: "boolean" },
     directory: { type: "string", default: "keeper" },
   },
@@ -40,7 +42,8 @@ const { values: flags, positionals } = parseArgs({
 });
 // A batch system sends TERM to every process of a temporary node, whose tasks need their grace.
 if (flags.temporary === true) process.on("SIGTERM", () => undefined);
-await main(join(resolve(positionals[0] ?? "."), flags.directory));
+if (flags.standby === true) copyMasked();
+else await main(join(resolve(positionals[0] ?? "."), flags.directory));
 
 async function main(directory: string): Promise<void> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });

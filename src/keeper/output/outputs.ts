@@ -16,7 +16,7 @@ import type { PipePair, PipePool } from "./pipe-pool.ts";
 import { findStandbys, standbyNote } from "./standby.ts";
 
 export interface Outputs {
-  /** Masking needs pipes. If this is false, `open` must be given neither secrets nor `tap`. */
+  /** Masking needs pipes. If this is false, `open` ignores the secrets and `tap`. */
   readonly canMask: boolean;
   /** @throws an error with an errno `code`, and a `path` if a log cannot be opened */
   open(opening: Opening): Output;
@@ -82,7 +82,7 @@ function open(pipes: Pipes | undefined, opening: Opening): Output {
   const createLogs = (): void => openers.forEach((opener) => codeOf(opener));
   let opened: readonly number[] = [];
   try {
-    pair?.note(paths, isMasked);
+    pair?.note(paths, secrets);
     if (mayCreateLate(pair, opening)) checkRoomForLogs(directory);
     else opened = openers.map((opener) => opener());
   } catch (error) {

@@ -7,13 +7,13 @@ import { signal } from "../process/processes.ts";
 import type { HelperStarter } from "../process/spawner.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
 import { createPumps, type Pump } from "./pump.ts";
-import { idleNote, standbyArgv, standbyName, standbyNote } from "./standby.ts";
+import { idleNote, maskingNote, standbyArgv, standbyName, standbyNote } from "./standby.ts";
 
 /** The pipes for one run's stdout and stderr, with their standby. */
 export interface PipePair {
   readonly pipes: readonly Pipe[];
-  /** Sets the logs that the standby would write to. */
-  note(paths: readonly string[], isMasked: boolean): void;
+  /** Sets the logs that the standby would write to, and the values that it would mask. */
+  note(paths: readonly string[], secrets: readonly string[]): void;
   /** Whether another process holds a write end. */
   isHeld(): boolean;
   /** Returns the pair to the pool. Its pumps must be drained. */
@@ -148,8 +148,10 @@ function emptyPair(calls: PipeCalls, released: () => void): Pair {
     standby: undefined,
     isClean: true,
     heldSinceMs: undefined,
-    note(paths, isMasked) {
-      const bytes = writeSync(pair.noteFile ?? -1, standbyNote(paths, isMasked), 0);
+    note(paths, secrets) {
+      hasSecrets = secrets.length > 0;
+      const note = standbyNote(paths, hasSecrets) + (hasSecrets ? maskingNote(secrets) : "");
+      const bytes = writeSync(pair.noteFile ?? -1, note, 0);
       if (bytes < noteBytes) ftruncateSync(pair.noteFile ?? -1, bytes);
       noteBytes = bytes;
     },
@@ -157,10 +159,12 @@ function emptyPair(calls: PipeCalls, released: () => void): Pair {
     release() {
       // Overwriting the start is cheaper than freeing the file's memory and allocating it again.
       codeOf(() => writeSync(pair.noteFile ?? -1, idleNote, 0));
+      if (hasSecrets) codeOf(() => ftruncateSync(pair.noteFile ?? -1, idleNote.length));
       released();
     },
   };
   let noteBytes = 0;
+  let hasSecrets = false;
   return pair;
 }
 
