@@ -53,7 +53,7 @@ export interface Run extends RunName {
   /** The values to mask. They are only ever in memory, and only until the run ends. */
   secrets: readonly string[];
   /** Its variables, for `exec`. The same holds for them. */
-  started: Pick<StartLine, "environment" | "masked"> | undefined;
+  started: Pick<StartLine, "environment" | "masked" | "hidden"> | undefined;
   /** Deadline for SIGKILL, in `performance.now()` time. `stop` may bring it forward. */
   killAtMs: number;
   /** Pids of other users' processes, which the keeper is not permitted to signal. */

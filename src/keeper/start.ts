@@ -56,8 +56,9 @@ export function start(state: KeeperState, line: StartLine): void {
 function spawn(state: KeeperState, line: StartLine, run: Run): void {
   const { spawner, outputs, terminator, turn } = state;
   const { argv, environment, directory, user, io } = line;
-  run.secrets = secretsOf(line);
-  if ((run.secrets.length > 0 || io) && !outputs.canMask) {
+  const secrets = secretsOf(line);
+  run.secrets = [...secrets, ...(line.hidden ?? [])].flatMap(formsToMask);
+  if ((secrets.length > 0 || io) && !outputs.canMask) {
     const what = io ? "open a stream to the command" : "mask secrets in the output";
     const reason = `Cannot ${what}, because the keeper could not load koffi.`;
     return settle(state, run, { kind: "unstartable", exitCode: notRunnable, reason });
@@ -104,9 +105,7 @@ function confine({ limiter, journal }: KeeperState, run: Run): readonly string[]
 }
 
 function secretsOf({ environment, masked = [] }: StartLine): readonly string[] {
-  return masked
-    .flatMap((name) => (Object.hasOwn(environment, name) && environment[name]) || [])
-    .flatMap(formsToMask);
+  return masked.flatMap((name) => (Object.hasOwn(environment, name) && environment[name]) || []);
 }
 
 /** Ensures that the attempt never starts. */

@@ -17,6 +17,8 @@ export interface RunRequest {
   readonly environment: Readonly<Record<string, string>>;
   /** Names of variables in `environment` whose values are replaced with `***` in the logs. */
   readonly masked?: readonly string[];
+  /** More values to replace. Unlike `masked`, they never keep a command from starting. */
+  readonly hidden?: readonly string[];
   /** Absolute working directory, created if missing. The logs are in it once the run has ended. */
   readonly directory: string;
   /** Replaces the task user, and gives the defaults of HOME, USER, LOGNAME and SHELL. */

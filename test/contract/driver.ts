@@ -189,9 +189,10 @@ async function keepsText(bench: Bench, expect: ExpectStatic): Promise<void> {
 async function writesLogs(bench: Bench, expect: ExpectStatic): Promise<void> {
   const { usesDirectory, takesSecrets } = bench.driver().traits;
   const secret = "hunter2-hunter2";
+  const hidden = "hf_0123456789abcdef";
   const attempt = bench.launch(
-    `echo first; echo "$KEY" >key; echo "key $KEY" >&2; (${untilReleased}); echo last`,
-    { environment: { KEY: secret }, ...(takesSecrets && { masked: ["KEY"] }) },
+    `echo first; echo "$KEY" >key; echo "key $KEY ${hidden}" >&2; (${untilReleased}); echo last`,
+    { environment: { KEY: secret }, hidden: [hidden], ...(takesSecrets && { masked: ["KEY"] }) },
   );
   await untilRunning(attempt);
   if (usesDirectory) await eventually("the log grows", () => liveStdoutOf(attempt) === "first\n");
@@ -200,7 +201,7 @@ async function writesLogs(bench: Bench, expect: ExpectStatic): Promise<void> {
   expect(fileOf(attempt, "key")).toBe(`${secret}\n`);
   if (!usesDirectory) return;
   expect(fileOf(attempt, logName("stdout"))).toBe("first\nlast\n");
-  expect(fileOf(attempt, logName("stderr"))).toBe(`key ${takesSecrets ? "***" : secret}\n`);
+  expect(fileOf(attempt, logName("stderr"))).toBe(`key ${takesSecrets ? "***" : secret} ***\n`);
 }
 
 function exited(exitCode: number) {

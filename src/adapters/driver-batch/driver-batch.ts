@@ -168,7 +168,8 @@ async function prepare(state: State, attempt: Attempt, request: DriverRequest): 
   if (typeof job === "string") return refuse(job);
   const isLeased = request.leaseMs !== undefined;
   const secrets = (request.masked ?? []).flatMap((each) => request.environment[each] || []);
-  const plan = { job, directory: request.directory, isLeased, jobIds: [], secrets };
+  const toMask = [...secrets, ...(request.hidden ?? [])];
+  const plan = { job, directory: request.directory, isLeased, jobIds: [], secrets: toMask };
   if (secrets.length > 0 && !(await files.isPrivate()))
     return refuse(`the file system of ${files.pathOf("")} lets other users read its secrets`);
   const timeoutMs = scriptTimeoutMs(dialect, request, job);

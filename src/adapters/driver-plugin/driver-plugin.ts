@@ -154,9 +154,10 @@ async function recover(
   const { id, attempt: number, journal } = journaled;
   const key = pluginKey(id, number, journal);
   const recordedStart = await journaled.recordedStart();
+  const hidden = (await journaled.hidden?.()) ?? [];
   const known = state.byPluginKey.get(key);
   if (known !== undefined) return factsOf(state, known);
-  const secrets = state.notes.recall(key, journaled);
+  const secrets = state.notes.recall(key, journaled, hidden);
   const attempt = newAttempt({ key, id, attempt: number, journal, directory }, secrets);
   track(state, attempt);
   if (recordedStart !== undefined) setStart(state, attempt, recordedStart);

@@ -13,7 +13,7 @@ import type { SecretValues } from "./logs.ts";
 export interface SecretNotes {
   /** @throws if the note cannot be written */
   keep(key: string, request: DriverRequest): readonly string[];
-  recall(key: string, attempt: JournaledAttempt): SecretValues;
+  recall(key: string, attempt: JournaledAttempt, hidden: readonly string[]): SecretValues;
   drop(key: string): void;
   /** Masks the secrets of all recent attempts. */
   mask(text: string): string;
@@ -25,26 +25,27 @@ export function createSecretNotes(directory: string): SecretNotes {
   let forms: readonly string[] = [];
 
   function remember(values: readonly string[]): readonly string[] {
+    if (values.length === 0) return values;
     forms = [...new Set([...values.flatMap(formsToMask), ...forms])].slice(0, formsMax);
     return values;
   }
 
   return {
-    keep(key, { masked = [], environment }) {
-      if (masked.length === 0) return [];
+    keep(key, { masked = [], hidden = [], environment }) {
+      if (masked.length === 0) return remember(hidden);
       const values = masked.map((name) => environment[name] ?? "");
       mkdirSync(directory, { recursive: true, mode: 0o700 });
       const note = [digestOf(key, values), ...masked].join("\n");
       writeFileSync(join(directory, key), note, { mode: 0o600, flush: true });
-      return remember(values);
+      return remember([...values, ...hidden]);
     },
-    recall(key, attempt) {
+    recall(key, attempt, hidden) {
       try {
         const [digest, ...names] = readFileSync(join(directory, key), "utf8").split("\n");
         const values = names.map((name) => attempt.secret?.(name) ?? "");
-        return digest === digestOf(key, values) ? remember(values) : undefined;
+        return digest === digestOf(key, values) ? remember([...values, ...hidden]) : undefined;
       } catch (error) {
-        return (error as NodeJS.ErrnoException).code === "ENOENT" ? [] : undefined;
+        return (error as NodeJS.ErrnoException).code === "ENOENT" ? remember(hidden) : undefined;
       }
     },
     drop(key) {

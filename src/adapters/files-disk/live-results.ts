@@ -6,6 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { livePath, logName, logStreams } from "../../core/log/live.ts";
 import { logOrderName } from "../../core/log/order.ts";
 import { logRest } from "../../core/log/rest.ts";
+import { manifestPrefix } from "../../core/pack/report.ts";
 import { historyName } from "../../core/resources/history.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultFile, ResultNode } from "../../ports/files.ts";
@@ -25,12 +26,16 @@ export async function openWithLiveFiles(
   path: string,
 ): Promise<ResultNode | undefined> {
   const name = path.split("/").includes("..") ? path : posix.normalize(path);
+  if (isManifest(name)) return undefined;
   if (namesWithHistory.includes(name))
     return openLive(directory, name) ?? openResult(directory, path);
   const live = name === "." || name === "./" ? openAllLive(directory) : undefined;
   const node = await openResult(directory, path);
-  if (live === undefined || live.size === 0 || node?.kind === "file") return node;
-  const entries: DirectoryEntry[] = (node?.entries ?? []).filter((entry) => !live.has(entry.name));
+  if (live === undefined || node?.kind === "file") return node;
+  if (node === undefined && live.size === 0) return undefined;
+  const entries: DirectoryEntry[] = (node?.entries ?? []).filter(
+    (entry) => !live.has(entry.name) && !isManifest(entry.name),
+  );
   for (const [each, { kind, sizeBytes, modifiedAt }] of live) {
     entries.push({ name: each, kind, sizeBytes, modifiedAt });
   }
@@ -54,8 +59,12 @@ export async function* withLiveEntries(
     yield { kind: "file", path, sizeBytes, isExecutable: false, modifiedAt: file.modifiedAt, read };
   }
   for await (const entry of entries) {
-    if (!live.has(entry.path.split("/", 1)[0] ?? "")) yield entry;
+    if (!live.has(entry.path.split("/", 1)[0] ?? "") && !isManifest(entry.path)) yield entry;
   }
+}
+
+function isManifest(path: string): boolean {
+  return path.startsWith(manifestPrefix);
 }
 
 function openAllLive(directory: string, names = servedNames): ReadonlyMap<string, ResultFile> {

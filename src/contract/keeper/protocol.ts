@@ -68,6 +68,8 @@ export interface StartLine extends RunName {
   readonly environment: Readonly<Record<string, string>>;
   /** Names of variables whose values must not reach the logs. Requires `masks` in the hello. */
   readonly masked?: readonly string[];
+  /** More values to mask, if the keeper has pipes. A keeper of 0.5.0 ignores them. */
+  readonly hidden?: readonly string[];
   /** Absent for the keeper's own user. Requires `users` in the hello. */
   readonly user?: RunUser;
   /** Requires `limits` in the hello. */
@@ -263,12 +265,16 @@ function parsed<T extends { readonly kind: string }>(
   }
 }
 
+function optionalTexts(fields: Fields, name: string): readonly string[] | undefined {
+  const texts = fields[name];
+  if (texts === undefined || (Array.isArray(texts) && texts.every(isText))) return texts;
+  throw new LineFault(`${name} is not an array of strings`);
+}
+
 function startOf(fields: Fields): StartLine {
-  const { masked } = fields;
   const argv = argvOf(fields, "argv");
-  if (masked !== undefined && !(Array.isArray(masked) && masked.every(isText))) {
-    throw new LineFault("masked is not an array of strings");
-  }
+  const masked = optionalTexts(fields, "masked");
+  const hidden = optionalTexts(fields, "hidden");
   const environment = environmentOf(fields);
   return {
     kind: "start",
@@ -276,6 +282,7 @@ function startOf(fields: Fields): StartLine {
     argv,
     environment,
     ...(masked === undefined ? {} : { masked }),
+    ...(hidden === undefined ? {} : { hidden }),
     ...(fields["user"] === undefined ? {} : { user: userOf(objectOf(fields["user"], "user")) }),
     ...limitsFieldOf(fields),
     ...controlFieldOf(fields),

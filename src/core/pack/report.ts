@@ -21,6 +21,8 @@ export interface ManifestItem {
   readonly offset: number;
   readonly index: number;
   readonly text: string;
+  /** The text for the report, if it has a value that listings hide. */
+  readonly shownText?: string;
   /** The masked cells of `Tally.columns`. */
   readonly row?: Environment;
   /** Set if it differs from the pack's. */
@@ -31,6 +33,9 @@ export interface ManifestItem {
   /** It fails without a start. */
   readonly problem?: string;
 }
+
+/** A manifest has the items' variables and commands, so no route serves a file with this prefix. */
+export const manifestPrefix = "blanket.manifest.";
 
 /** It is on disk, so it has the names of secrets but not their values. */
 export interface Manifest {

@@ -85,6 +85,14 @@ function maskArrayItem(item: string, secrets: readonly (readonly [string, string
   );
 }
 
+/** The passwords of the URLs in a value. */
+export function addressPasswords(value: string): readonly string[] {
+  if (!value.includes("@")) return [];
+  return [...value.matchAll(addressPassword)].map(([all, start = ""]) =>
+    all.slice(start.length, -1),
+  );
+}
+
 /** One variable's value as it may be shown. */
 export function maskValue(name: string, value: string): string {
   return isSecretName(name) ? masked : value.replace(addressPassword, `$1${masked}@`);

@@ -67,6 +67,11 @@ export function maskVariables(spec: RunSpec, { defaults, given }: RunVariables):
   return maskDerived({ ...defaults, ...given }, (spec.step ?? spec.member?.step) !== undefined);
 }
 
+/** The variables of an attempt that its record has. `defaults` are those of its type. */
+export function recordedVariables(spec: RunSpec, defaults: Environment = {}): Environment {
+  return { ...defaults, ...runVariables(undefined, spec).given };
+}
+
 /** Like `checkSubmission`, but a strict type need not declare the variables that Blanket sets. */
 export function checkRunVariables(
   type: TaskType,

@@ -14,8 +14,9 @@ import { decodeCodes, type LivePack } from "../spec/pack.ts";
 import { isSensor } from "../spec/spec.ts";
 import { boundedTimeout, limitReached, timeoutMaxOn } from "../spec/timeout-max.ts";
 import { userFieldsView } from "../spec/user-fields.ts";
+import { maskHidden, maskResult } from "../task-type/hidden-values.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
-import { maskVariables } from "../task-type/run-variables.ts";
+import { maskVariables, recordedVariables } from "../task-type/run-variables.ts";
 import { causeOf } from "./cause-of.ts";
 import type { GroupView } from "./group-view.ts";
 import { knownPack } from "./item-states.ts";
@@ -100,7 +101,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     ...scheduleFields(record, context.scheduleChanged),
     ...groupFields(record, context, shown),
     ...packFields(record),
-    result: outcome?.result ?? null,
+    result: shownResult(record, outcome?.result),
     notifications: context.notifications,
     retryOf: record.retryOf ?? null,
     retriedBy: context.retriedBy ?? null,
@@ -161,10 +162,23 @@ function copiesOf(record: TaskRecord, context: ViewFacts): readonly CopyView[] |
   ];
 }
 
-function recoveryFields({ checkpoint, decided }: TaskRecord, { cleanups = [] }: ViewFacts) {
+export function shownResult(
+  record: TaskRecord,
+  result: TaskView["result"] | undefined,
+): TaskView["result"] {
+  return result ? maskResult(result, variablesOf(record)) : null;
+}
+
+function variablesOf({ decided, started }: TaskRecord) {
+  return recordedVariables(decided.spec, Object.values(started).at(-1)?.typeEnvironment);
+}
+
+function recoveryFields(record: TaskRecord, { cleanups = [] }: ViewFacts) {
+  const { checkpoint, decided } = record;
   const { cleanupOf } = decided.spec;
   return {
-    checkpoint: checkpoint?.text ?? null,
+    checkpoint:
+      checkpoint?.text === undefined ? null : maskHidden(checkpoint.text, variablesOf(record)),
     checkpointBytes: checkpoint?.tree?.sizeBytes ?? null,
     cleanups,
     cleanupOf: cleanupOf ? { id: cleanupOf.id, attempt: cleanupOf.attempt } : null,

@@ -6,12 +6,15 @@ import type { WorkerControl } from "../../ports/control/workers.ts";
 import { assertReady } from "../base/session.ts";
 import type { ExternalPoll } from "../dispatch/external-poll.ts";
 import { recordHeartbeat, attemptNotOwned, refuseEnding } from "../execution/external-attempt.ts";
+import { createExternalLogs } from "../execution/external-logs.ts";
 import type { ExternalRun } from "../execution/external-run.ts";
+import type { Runs } from "../execution/runs.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import { type FinishExternalDeps, finishTask } from "../tasks/finish-external.ts";
 
 interface ExternalWorkerApiDeps extends FinishExternalDeps {
   readonly presenter: TaskPresenter;
+  readonly runs: Runs;
   readonly externalPoll: ExternalPoll;
   readonly workerApi: WorkerControl;
 }
@@ -19,6 +22,7 @@ interface ExternalWorkerApiDeps extends FinishExternalDeps {
 export function createExternalWorkerApi(deps: ExternalWorkerApiDeps): ExternalControl {
   const { externalPoll, presenter, workerApi } = deps;
   const { files } = deps.ports;
+  const logs = createExternalLogs(deps);
 
   /**
    * Records the heartbeat first: the call shows that the worker is alive even if the store is down.
@@ -49,11 +53,15 @@ export function createExternalWorkerApi(deps: ExternalWorkerApiDeps): ExternalCo
       if (record.started[attempt] === undefined) throw attemptNotOwned(deps, record, attempt);
       return presenter.show(record);
     },
-    finishTask: async (idOrPrefix, attempt, end) =>
-      presenter.show(await finishTask(deps, idOrPrefix, attempt, end)),
+    async finishTask(idOrPrefix, attempt, end) {
+      const { id } = await deps.lookup.record(idOrPrefix);
+      await logs.end(id, attempt);
+      const note = end.note === undefined ? {} : { note: deps.runs.mask(id, end.note) };
+      return presenter.show(await finishTask(deps, id, attempt, { ...end, ...note }));
+    },
     async addToLog(idOrPrefix, attempt, stream, bytes) {
       const { id } = await activeRun(idOrPrefix, attempt);
-      await files.appendLog(id, stream, bytes, attempt);
+      await logs.append(id, attempt, stream, bytes);
     },
     async addResult(idOrPrefix, attempt, path, chunks) {
       const run = await activeRun(idOrPrefix, attempt);

@@ -1,20 +1,18 @@
 import { type JobStatus, nextJob } from "../../core/driver/job.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Runs } from "./runs.ts";
 
 interface RecordJobDeps {
   readonly ports: EnginePorts;
-  readonly secrets: Secrets;
   readonly replica: Replica;
   readonly runs: Runs;
 }
 
 /** Puts a driver's status for an attempt into the task's record, so that every node shows it. */
 export function recordJob(
-  { ports, secrets, replica, runs }: RecordJobDeps,
+  { ports, replica, runs }: RecordJobDeps,
   id: TaskId,
   attempt: number,
   reported: JobStatus,
@@ -22,7 +20,7 @@ export function recordJob(
   const task = replica.live(id);
   if (task === undefined || !runs.has(id, attempt)) return;
   const { working } = task;
-  const status = secrets.mask(working.decided.spec, reported.status);
+  const status = runs.mask(id, reported.status);
   const job = nextJob(working.job, attempt, { ...reported, status });
   if (job === undefined) return;
   replica

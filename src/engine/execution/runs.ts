@@ -19,6 +19,7 @@ import type { Feed } from "../events/feed.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { AttemptPlan } from "./attempt-plan.ts";
+import { maskReported, recallHidden, withHidden } from "./hidden-values.ts";
 import { createPackReader } from "./pack-progress.ts";
 import { createProgressBoard, type ProgressBoard } from "./progress.ts";
 import type { ReadyPlan } from "./run-plan.ts";
@@ -59,6 +60,8 @@ export interface Run {
   startedAt?: number;
   /** The variables that the client of an interactive task gave. They are never stored. */
   clientEnvironment?: RunRequest["environment"];
+  /** The values of its environment that are masked in whatever it reports. They are never stored. */
+  hidden?: readonly string[];
 }
 
 /** This node's attempts, from claim to end. */
@@ -91,6 +94,8 @@ export interface Runs {
   has(id: TaskId, attempt: number): boolean;
   /** Returns more than one attempt only while a superseded one is being stopped. */
   ofTask(id: TaskId): readonly Run[];
+  /** Replaces the secrets and the hidden values of a task in text that it has reported. */
+  mask(id: TaskId, text: string): string;
   all(): readonly Run[];
   /** The attempts that ended since the last call, or while no daemon was running. */
   takeFinished(): readonly Pick<Run, "id" | "attempt">[];
@@ -141,6 +146,8 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
     launch: (claim, directory) => void launch(state, claim, directory),
     adopt(run, seen) {
       add(state, run);
+      const record = deps.replica.live(run.id)?.working;
+      void recallHidden(deps, record, run.journal).then((hidden) => (run.hidden = hidden));
       if (seen !== undefined) started(state, run.id, run.attempt, seen.pid, seen.startedAt);
     },
     started: (id, attempt, pid, at) => started(state, id, attempt, pid, at),
@@ -176,6 +183,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
     onFinish: (listener) => void state.finishListeners.push(listener),
     has: (id, attempt) => runs.has(attemptKey(id, attempt)),
     ofTask: (id) => [...runs.values()].filter((run) => run.id === id),
+    mask: (id, text) => maskReported(deps, runs.values(), id, text),
     all: () => [...runs.values()],
     takeFinished: () => finished.splice(0),
     count: () => [...runs.values()].filter((run) => !awaitsSlot(run)).length,
@@ -210,17 +218,18 @@ function awaitsSlot({ worker }: Run): boolean {
 }
 
 function createBoard(
-  { ports, replica, secrets, feed }: RunsDeps,
+  deps: RunsDeps,
   runs: ReadonlyMap<string, Run>,
   { progressed }: RunCallbacks,
 ): ProgressBoard {
+  const { ports, replica, feed } = deps;
   const launched = () => [...runs.values()].filter(writesDirectory);
   const specOf = (id: TaskId) => replica.live(id)?.working.decided.spec;
   const readPack = createPackReader(ports);
   return createProgressBoard(ports, () => launched().map(({ id }) => id), {
     changed: (id, progress) => feed.progressed(id, progress, specOf(id)?.member?.group),
     send: progressed,
-    mask: (id, note) => secrets.mask(specOf(id) ?? { type: "", files: [] }, note),
+    mask: (id, note) => maskReported(deps, runs.values(), id, note),
     packs: () =>
       launched().flatMap((run) => {
         const record = replica.live(run.id)?.published;
@@ -273,7 +282,11 @@ async function launch(
   }
   run.launched = true;
   const maxRunning = state.launching(run.id, attempt, worker);
-  drivers.launch(completed(plan, prepared, leaseMs, maxRunning), journal);
+  const request = completed(plan, prepared, leaseMs, maxRunning);
+  const masking = withHidden(request);
+  run.hidden = masking.hidden ?? [];
+  // The runner of a pack masks by itself.
+  drivers.launch(isPack(task.working.decided.spec) ? request : masking, journal);
 }
 
 async function prepare(

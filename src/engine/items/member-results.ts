@@ -4,6 +4,7 @@ import { mapConcurrent } from "../../core/map-concurrent.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import { isFinal } from "../../core/task/state.ts";
+import { shownResult } from "../../core/task/to-view.ts";
 import { readResults } from "../groups/packs/data.ts";
 import { listItems } from "./list-items.ts";
 import type { ItemsDeps } from "./read-pack.ts";
@@ -30,11 +31,13 @@ export async function withResults(given: ItemsDeps, view: MembersView): Promise<
 
 async function resultsOf(deps: ItemsDeps, id: TaskId): Promise<ResultAt> {
   const record = await deps.replica.fetch(id);
-  const outcome = record && finalOutcome(record);
-  if (record?.decided.spec.member?.pack === undefined) return () => outcome?.result;
+  if (record === undefined) return () => undefined;
+  const outcome = finalOutcome(record);
+  if (record.decided.spec.member?.pack === undefined)
+    return () => shownResult(record, outcome?.result);
   if (outcome !== undefined) {
     const stored = await readResults(deps, outcome.pack?.results);
-    return (index) => stored[index];
+    return (index) => shownResult(record, stored[index]);
   }
   const items = await listItems(deps, record);
   const reported = new Map(items.map(({ index, result }) => [index, result]));

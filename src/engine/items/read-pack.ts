@@ -11,10 +11,12 @@ import { rfc3339 } from "../../core/rfc3339.ts";
 import { decodeCodes, itemCodes } from "../../core/spec/pack.ts";
 import type { Membership } from "../../core/spec/progress.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
+import { maskResult } from "../../core/task-type/hidden-values.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { shownResult } from "../../core/task/to-view.ts";
 import { readWhole } from "../files/blob-text.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
 import { createResultFiles } from "../files/result-files.ts";
@@ -166,7 +168,7 @@ export function itemAt(pack: ReadPack, offset: number): PackItem {
   const { group, step } = pack.source;
   const place = placeAt(pack, offset);
   const { index = place.index, text = place.item.text, run } = pack.report.get(offset) ?? {};
-  // The report is not masked.
+  // The report of a 0.5.0 node is not masked.
   const all = stepVariables(group.decided.spec, step, pack.record.decided.spec.inherited, place);
   const shown = maskDerived({ ...all, BLANKET_ITEM: text }, step.name !== "");
   const cells = Object.keys(place.item.variables).map((name) => [name, shown.variables[name]]);
@@ -177,11 +179,13 @@ export function itemAt(pack: ReadPack, offset: number): PackItem {
     ...(run && { run }),
   };
   const item = packItem(pack.view, reported, stateAt(pack, offset, run));
+  const result = errorAt(pack, offset) ? pack.results?.[index] : item.result;
   return {
     ...item,
+    result: shownResult(pack.record, result && maskResult(result, all)),
     reason: item.reason && shown.text(item.reason),
     ...(item.state === "RUNNING" && { startedAt: latestStart(pack) }),
-    ...(errorAt(pack, offset) && { attempt: 1, result: pack.results?.[index] ?? null }),
+    ...(errorAt(pack, offset) && { attempt: 1 }),
   };
 }
 

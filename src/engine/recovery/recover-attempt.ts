@@ -18,6 +18,7 @@ import { noLease, type Leases } from "../consensus/leases.ts";
 import type { Completer } from "../dispatch/complete.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import { takesSlots } from "../drivers/offers.ts";
+import { recallHidden } from "../execution/hidden-values.ts";
 import type { Runs } from "../execution/runs.ts";
 import { openSecrets, type TaskSecretsDeps } from "../execution/task-secrets.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
@@ -148,6 +149,7 @@ export async function factsOf(
     journal,
     recordedStart,
     secret: (name) => own?.[name] ?? secrets.valueOf(name),
+    hidden: async () => recallHidden(deps, await replica.fetch(id), journal),
   });
 }
 

@@ -19,6 +19,7 @@ import { entrantVariables, type TaskCredentialDeps } from "../access/task-creden
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import { callerVariables, unsealEnvironment } from "../execution/caller-environment.ts";
+import { withHidden } from "../execution/hidden-values.ts";
 import { accountOf, whyNotAs } from "../execution/person.ts";
 import { planRun, type ReadyPlan } from "../execution/run-plan.ts";
 import type { Run } from "../execution/runs.ts";
@@ -87,7 +88,7 @@ export async function execStream(deps: ExecDeps, target: Target): Promise<RunStr
   const secrets = target.isOwner ? await openSecrets(deps, target.record) : {};
   const stream = await entered(
     target,
-    withSecrets(deps, plan, await asPerson(deps, target, request), secrets),
+    withSecrets(deps, plan, await asPerson(deps, target, withHidden(request)), secrets),
     mayInherit(target, entrant),
   );
   if (run === undefined || !reservesAny(run.journal.reserved)) return stream;

@@ -15,6 +15,7 @@ import {
   shieldPrefix,
 } from "../../core/pack/report.ts";
 import { itemCodes } from "../../core/spec/pack.ts";
+import { hiddenValues } from "../../core/task-type/hidden-values.ts";
 import { nextAttempt } from "../../core/task/retry.ts";
 import { type Confinement, confinementVariable } from "../limits/guard.ts";
 import { createPipeCalls } from "../output/pipe-calls.ts";
@@ -45,11 +46,14 @@ unlinkSync(manifestName);
 const { [confinementVariable]: terms, ...shared } = packEnvironment();
 const confinement: Confinement = terms ? JSON.parse(terms) : { limits: {}, cgroups: {} };
 const secrets = manifest.masked.flatMap((name) => shared[name] || []).flatMap(formsToMask);
+const ofItems = manifest.items.map(({ variables, text }) => ({ ...variables, BLANKET_ITEM: text }));
+/** A result keeps the hidden values, because dependents need it as it is. */
+const inOutput = [...secrets, ...hiddenValues(shared, ...ofItems).flatMap(formsToMask)];
 const directories = createDirectories(process.cwd(), manifest, secrets);
 const koffi = await loadKoffi();
 const bytesMax = manifest.logBytesMax ?? Number.MAX_SAFE_INTEGER;
 const logs = createItemLogs(createPipeCalls(koffi), {
-  secrets,
+  secrets: inOutput,
   bytesMax,
   directory: process.cwd(),
 });
@@ -57,7 +61,8 @@ const children = createChildren(koffi, shared, logs.pipes);
 const runner = createItemRunner({ children, logs, guard: createItemLimits(confinement) }, manifest);
 const report = openSync(reportName, "ax");
 note(
-  manifest.items.map(({ index, text, row }) => {
+  manifest.items.map(({ index, shownText, row, ...item }) => {
+    const text = shownText ?? item.text;
     if (row) return [index, text, row];
     return text === String(index) ? index : [index, text];
   }),
@@ -117,7 +122,7 @@ async function runNoted(turn: Turn) {
   const { stdout, stderr, cuts } = logs.endItem();
   const line = [codes[kind], durationUs, stdout, stderr] as const;
   // It may quote the program, its PATH or the names of its processes.
-  const reason = end.reason && maskText(end.reason, secrets);
+  const reason = end.reason && maskText(end.reason, inOutput);
   if (kind === "success" && !end.result && !reason && !cuts) note(line);
   else note([...line, { ...details, ...(reason && { reason }), ...(cuts && { cuts }) }]);
   return { end, next };

@@ -73,6 +73,7 @@ function startExec(
     ...line,
     environment: { ...line.environment, ...host?.environment, ...(TERM && { TERM }) },
     masked: [...(line.masked ?? []), ...(host?.masked ?? [])],
+    hidden: [...(line.hidden ?? []), ...(host?.hidden ?? [])],
   });
   const run = state.table.byKey.get(runKey(line));
   if (run?.phase === "over") forget(state, run);

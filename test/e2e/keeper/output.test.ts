@@ -146,16 +146,19 @@ describe("a masked value", () => {
     expect(keeper.output("plain")).toBe(secret);
   });
 
-  it("is not written after the keeper is killed, and the logs say what is missing", async () => {
+  it("stays masked after the keeper is killed, and the other output is kept", async () => {
     await open();
-    launch("on", `echo ready; ${untilGo}; echo "$KEY"; seq 100000 >&2 && touch done`, masks);
+    const rest = `echo "\${KEY#s3c}"; echo "a $KEY b"; seq 100000 >&2 && touch done`;
+    launch("on", `printf 'ready\\ns3c'; ${untilGo}; ${rest}`, masks);
     await daemon.startOf("on");
     await eventually("it is ready", () => keeper.output("on") === "ready\n");
     await keeper.killKeeper();
     go();
     expect(await daemon.endOf("on")).toMatchObject({ cause: "lost" });
-    expect(keeper.output("on")).toMatch(/^ready\n\nblanket: .* discarded\.\n$/);
-    expect(keeper.output("on", "stderr")).toMatch(/^\nblanket: .* discarded\.\n$/);
+    expect(keeper.output("on")).toBe("ready\n***\na *** b\n");
+    const [, notice, ...lines] = keeper.output("on", "stderr").split("\n");
+    expect(notice).toMatch(/^blanket: /);
+    expect(lines.join("\n") === numbers(100_000)).toBe(true);
     expect(fs.existsSync(join(keeper.directoryOf("on"), "done"))).toBe(true);
     expect(results()).toEqual(["on"]);
   });
@@ -165,6 +168,8 @@ describe("a masked value", () => {
     launch("fork", 'echo "$KEY"', masks);
     const reason = expect.stringContaining("Cannot mask");
     expect(await daemon.endOf("fork")).toMatchObject({ cause: "unstartable", reason });
+    launch("hidden", "true", { hidden: ["hf_0123456789abcdef"] });
+    expect(await daemon.endOf("hidden")).toMatchObject({ exitCode: 0 });
   });
 });
 

@@ -1,13 +1,18 @@
 import { sameData } from "../../../core/compare.ts";
 import { memberEnvironment } from "../../../core/group/member-records.ts";
 import { hexOf } from "../../../core/ids.ts";
-import { type Manifest, type ManifestItem, shieldPrefix } from "../../../core/pack/report.ts";
+import {
+  type Manifest,
+  type ManifestItem,
+  manifestPrefix,
+  shieldPrefix,
+} from "../../../core/pack/report.ts";
 import { secretNamesOf } from "../../../core/spec/file-reference.ts";
 import { decodeCodes, itemCodes, type Pack } from "../../../core/spec/pack.ts";
 import type { Membership } from "../../../core/spec/progress.ts";
 import type { TaskSpec } from "../../../core/spec/spec.ts";
 import { boundedTimeout } from "../../../core/spec/timeout-max.ts";
-import { maskValue } from "../../../core/task-type/mask.ts";
+import { maskDerived, maskValue } from "../../../core/task-type/mask.ts";
 import type { RunRequest } from "../../../ports/runner.ts";
 import { errorMessage } from "../../base/session.ts";
 import { type AttemptPlanDeps, fillDirectory } from "../../execution/attempt-plan.ts";
@@ -77,7 +82,7 @@ async function prepare(
     logBytesMax: deps.options.logBytesMax,
   };
   // No upload can have this name.
-  const name = `blanket.manifest.${hexOf(deps.ports.random.bytes(8))}`;
+  const name = manifestPrefix + hexOf(deps.ports.random.bytes(8));
   const made = await fillDirectory(deps, task, {
     ...plan,
     directory: { ...plan.directory, manifest: { name, text: JSON.stringify(manifest) } },
@@ -103,10 +108,12 @@ function planItem(
   });
   const { columns, later } = group.decided.spec.progress?.tallies[source.number] ?? {};
   const cells = columns?.map((name) => [name, maskValue(name, item.variables[name] ?? "")]);
+  const shownText = maskDerived(merged, false).variables["BLANKET_ITEM"] ?? item.text;
   const own = {
     offset,
     index,
     text: item.text,
+    ...(shownText !== item.text && { shownText }),
     ...(cells && { row: Object.fromEntries(cells) }),
     ...(later?.includes(position + offset) && { isLater: true as const }),
   };

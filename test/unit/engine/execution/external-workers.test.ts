@@ -61,6 +61,21 @@ async function running(type = "gpu", tags: readonly string[] = []): Promise<Task
 }
 
 describe("an external worker", () => {
+  it("has hidden values masked in its log and its note, also after a restart", async () => {
+    const key = "hf_0123456789abcdef";
+    const { id } = await world.submit({ type: "gpu", environment: { HF_TOKEN: key } });
+    expect((await claim()).environment["HF_TOKEN"]).toBe(key);
+    await control.runTask(id, 1);
+    const send = (text: string) => control.addToLog(id, 1, "stdout", Buffer.from(text));
+    await send(`${key}\n`);
+    await restart();
+    await send(key.slice(0, 9));
+    await send(`${key.slice(9)} h`);
+    const { reason } = await control.finishTask(id, 1, { exitCode: 1, note: `bad ${key}` });
+    expect(reason).toBe("bad ***");
+    expect(await control.logTail(id, ["stdout"], 9)).toMatch(/^\*{3}\n\*{3} h\n?$/);
+  });
+
   it("provides a result and outputs by uploading them", async () => {
     const { id } = await world.submit({ type: "gpu", outputs: ["missing"] });
     const path = (await claim()).environment["BLANKET_OUTPUT"] ?? "";

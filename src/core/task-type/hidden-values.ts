@@ -1,0 +1,76 @@
+// Which of the values that listings hide are also masked in a task's output.
+
+import type { Environment } from "./environment.ts";
+import { addressPasswords, isSecretName, masked } from "./mask.ts";
+
+/** A shorter value, such as `4096` or `validation_loss`, occurs in ordinary output. */
+const charactersMin = 16;
+
+/** Every attempt has these, and masking is slower than copying. They expire with the attempt. */
+const ofEveryAttempt = new Set(["BLANKET_TASK_TOKEN", "BLANKET_SUBMITTER_TOKEN"]);
+
+/**
+ * The values with secret-looking names and the passwords of URLs, if they cannot occur by chance.
+ * Each line and each word of a value is judged by itself, so no result has a line break.
+ */
+export function hiddenValues(...environments: readonly Environment[]): readonly string[] {
+  const found = environments
+    .flatMap((environment) => Object.entries(environment))
+    .filter(([name, value]) => value.length >= charactersMin && !ofEveryAttempt.has(name))
+    .flatMap(([name, value]) => candidates(name, value));
+  return [...new Set(found)].filter(isUnlikely);
+}
+
+function candidates(name: string, value: string): readonly string[] {
+  const passwords = addressPasswords(value).flatMap((each) => [each, percentDecoded(each)]);
+  if (isSecretName(name)) return [...passwords, ...partsOf(value)];
+  if (name !== "BLANKET_ITEM") return passwords;
+  // A step of a strict type gets the item of its run, `NAME=value …`, without the variables.
+  const pairs = [...value.matchAll(/(?<=^| )(\w+)=(\S+)/g)];
+  return [...passwords, ...pairs.flatMap(([, key = "", text = ""]) => candidates(key, text))];
+}
+
+/** `Bearer abc` and a list of keys are also printed in parts. */
+function partsOf(value: string): readonly string[] {
+  return value.split("\n").flatMap((line) => [line.trim(), ...line.split(/[\s,]+/)]);
+}
+
+function percentDecoded(text: string): string {
+  return text.replaceAll(/%([2-7][\da-f])/gi, (_, hex: string) =>
+    String.fromCodePoint(Number.parseInt(hex, 16)),
+  );
+}
+
+function isUnlikely(value: string): boolean {
+  if (value.length < charactersMin) return false;
+  const hasMixedCase = /[a-z]/.test(value) && /[A-Z]/.test(value);
+  return (hasMixedCase || /\d/.test(value)) && !isPath(value);
+}
+
+/** A part of a file's name, such as `train`, `Llama`, `oauth2`, `20240101` or `8B`. */
+const plainWord = /^(?:.{0,4}|(?:[A-Z]?[a-z]*|[A-Z]+)\d{0,8})$/;
+
+/** A key in base64 has slashes too, and one in 64 begins with one. */
+function isPath(value: string): boolean {
+  if (/^(?:~|\.{1,2})?\//.test(value)) return !isRandomBase64(value);
+  const isLikePath = value.includes("/") || /\.[a-z]{2,7}$/.test(value);
+  return isLikePath && value.split(/[/._:-]/).every((part) => plainWord.test(part));
+}
+
+/** Two fifths of random base64 are capitals. A path has at most one for each word. */
+function isRandomBase64(value: string): boolean {
+  const capitals = value.replaceAll(/[^A-Z]/g, "").length;
+  return /^[A-Za-z\d+/]{32,}=*$/.test(value) && capitals >= value.length / 6;
+}
+
+/** A checkpoint, or a value of a result, as it is shown. Tasks get it as it was written. */
+export function maskHidden(text: string, environment: Environment): string {
+  const values = hiddenValues(environment).toSorted((a, b) => b.length - a.length);
+  return values.reduce((shown, value) => shown.replaceAll(value, masked), text);
+}
+
+export function maskResult(result: Environment, environment: Environment): Environment {
+  return Object.fromEntries(
+    Object.entries(result).map(([name, value]) => [name, maskHidden(value, environment)]),
+  );
+}
