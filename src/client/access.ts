@@ -1,12 +1,7 @@
 import type { OwnerView } from "../core/access/owner.ts";
 import type { Scope } from "../core/access/scope.ts";
 import type { IssuedLink } from "../core/access/sign-in-link.ts";
-import type {
-  CreatedToken,
-  TokenView,
-  TokenWork,
-  UnconfirmedNodes,
-} from "../core/access/token-view.ts";
+import type { CreatedToken, RevokedToken, TokenView } from "../core/access/token-view.ts";
 import type { HoursQuery, HoursView } from "../core/hours/view.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import type { Http } from "./http.ts";
@@ -44,10 +39,7 @@ export interface AccessRequests {
   owners(): Promise<readonly OwnerView[]>;
   hours(query: HoursQuery): Promise<HoursView>;
   /** By name, id or unique prefix of an id. */
-  removeAccessToken(
-    nameOrId: string,
-    stop?: boolean,
-  ): Promise<TokenView & UnconfirmedNodes & TokenWork>;
+  removeAccessToken(nameOrId: string, stop?: boolean): Promise<RevokedToken>;
 }
 
 export function accessRequests(http: Http): AccessRequests {

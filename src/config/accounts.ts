@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 
 import type { UnixUser } from "../core/access/local-access.ts";
@@ -47,6 +48,12 @@ export async function findAccount(user: string): Promise<Account | undefined> {
 export async function findGroupId(group: string): Promise<number | undefined> {
   const entry = await entryOf("group", group);
   return entry === undefined ? undefined : Number(entry[2]);
+}
+
+/** Whether the machine's own file has this id, as opposed to a directory service. */
+export async function isInFile(database: "passwd" | "group", id: number): Promise<boolean> {
+  const lines = (await readFile(`/etc/${database}`, "utf8")).split("\n");
+  return lines.some((line) => line.split(":")[2] === String(id));
 }
 
 /** The lowest id that this machine gives to a person. */

@@ -224,6 +224,8 @@ export const limits = {
   ownerLinksMax: 5,
   /** One owner's valid tokens from links, so that nobody can use up `accessTokensMax`. */
   ownerLinkTokensMax: 20,
+  /** The same, with the revoked ones that have not expired: ten sign-ins a day. */
+  ownerSignInsMax: 300,
   /** Owners whose last turn fair share remembers. The others count as having waited longest. */
   ownerTurnsMax: 1_000,
   /** Task types that one token can be restricted to, so that it fits in a frame. */

@@ -1,3 +1,4 @@
+import { createLinkWatch } from "./access/link-watch.ts";
 import { createAllocator } from "./allocations/allocator.ts";
 import { createReaper } from "./allocations/reaper.ts";
 import { createTemporaryLife, type TemporaryLife } from "./allocations/temporary-life.ts";
@@ -38,6 +39,7 @@ export function createFeatureServices(cluster: ClusterServices) {
   watchBlockers(services);
   services.lifecycle.add(createGranter(services));
   services.lifecycle.add(createSpanSaver(services));
+  services.lifecycle.add(createLinkWatch(services));
   declarePoolGauges(services);
   return services;
 }

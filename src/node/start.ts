@@ -58,6 +58,7 @@ import { assertHasTaskUser, restartingWhen, withoutStarts } from "./local/absent
 import { createListedAccounts } from "./local/listed-accounts.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
+import { createLogins } from "./local/logins.ts";
 import { findMachineRisks } from "./local/machine-risks.ts";
 import { admitTaskUser, checkTaskUser, assertNoForeignLinks } from "./local/task-user.ts";
 import { createLoadProbe } from "./machine-load.ts";
@@ -136,7 +137,8 @@ async function build(
   const capacity = detectCapacity(config.resources, environment);
   const gpus = openGpus(ports.clock, config.resources["gpus"], environment);
   stops.push(async () => gpus?.stop());
-  const enginePorts = { ...ports, gpus, accounts: createListedAccounts(ports, users) };
+  const logins = createLogins(ports.clock, config, users);
+  const enginePorts = { ...ports, gpus, logins, accounts: createListedAccounts(ports, users) };
   const tags = [...new Set([...detectedTags, ...config.tags])];
   const failures = new Map<string, string>();
   const engine = createEngine(enginePorts, {

@@ -21,6 +21,7 @@ export function createFakeAccess(): FakeAccess {
     createLink: async () => ({ id: "1", code: "2", expiresAt: "", tokenExpiresAt: "" }),
     hasLink: () => false,
     redeemLink: () => Promise.reject(new BlanketError("LINK_INVALID", "there is no such link.")),
+    signOut: async () => ({ revoked: false, untold: [] }),
     accessTokens: () => [...tokens.values()],
     async createAccessToken({ scope, name = "token-1", lifeMs }, createdBy) {
       const createdAt = "2026-12-18T00:00:00Z";

@@ -251,16 +251,27 @@ function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: Fasti
     case "token":
       if (is404 || covers(caller.scope, scope)) return;
       if (isForLogins && caller.isLogin) return;
-      throw new BlanketError("SCOPE_EXCEEDED", describeLackOf(scope, caller), { scope });
+      throw new BlanketError("SCOPE_EXCEEDED", describeLackOf(scope, caller, isForLogins), {
+        scope,
+      });
   }
 }
 
-function describeLackOf(scope: Scope, caller: Extract<Caller, { kind: "token" }>): string {
+function describeLackOf(
+  scope: Scope,
+  caller: Extract<Caller, { kind: "token" }>,
+  isForLogins = false,
+): string {
   if (caller.isLogin)
     return `only an admin can do this, and ${caller.owner} is neither root nor in local_group; ask one, or use sudo.`;
-  return caller.task === undefined
-    ? `this request needs scope ${scope}, but the token ${caller.name} has scope ${caller.scope}; create one with \`blanket token create --scope ${scope}\`.`
-    : `this request needs scope ${scope}, but this task has only scope ${caller.scope}; pass a token with --token or BLANKET_TOKEN.`;
+  if (caller.task !== undefined)
+    return `this request needs scope ${scope}, but this task has only scope ${caller.scope}; pass a token with --token or BLANKET_TOKEN.`;
+  const lack = `this request needs scope ${scope}, but the token ${caller.name} has scope ${caller.scope}`;
+  if (caller.account === undefined)
+    return `${lack}; create one with \`blanket token create --scope ${scope}\`.`;
+  return isForLogins
+    ? `${lack}; run the command as ${caller.account} without a token, on a node's machine or with --url ssh://${caller.account}@HOST.`
+    : `${lack}; ask an admin.`;
 }
 
 export function isReading({ method, routeOptions }: FastifyRequest): boolean {

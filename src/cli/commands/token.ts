@@ -70,7 +70,7 @@ const tokenFlags = {
   stop: {
     kind: "switch",
     summary:
-      "With rm: also pause the schedules and cancel the unfinished tasks that the token made or changed. It also works for a token that is already revoked.",
+      "With rm: also pause the schedules and cancel the unfinished tasks that the token, or a token from its sign-in links, made or changed. It also works for a token that is already revoked.",
   },
   ...connectionFlags,
   ...jsonFlag,
@@ -86,7 +86,7 @@ export class Token extends Command {
     "Without arguments, prints a join token for `blanket node --join`. It contains the cluster secret and this node's addresses, and it works until the secret is rotated. Anyone who has it can run commands on every node, so you can get it only on the node's machine or with an admin access token.",
     "`rotate` gives all live members a new cluster secret while they keep working, and prints a new join token. Older join tokens stop working. It names the members that were away; restart those with --join and the new token. If it is interrupted, run it again. See docs/security.md#rotate-the-cluster-secret.",
     "`create`, `ls` and `rm` manage access tokens. Clients on other machines pass an access token with --token or $BLANKET_TOKEN. See docs/security.md#access-tokens.",
-    "An access token is valid on every node, and you can revoke it on any node. `rm` lists the nodes that it could not reach; they accept the token until they reconnect. It also names the schedules and unfinished tasks that the token made or changed. They go on unless you pass --stop.",
+    "An access token is valid on every node, and you can revoke it on any node. `rm` also revokes the tokens that came from its sign-in links. It lists the nodes that it could not reach; they accept the token until they reconnect. It also names the schedules and unfinished tasks that these tokens made or changed. They go on unless you pass --stop.",
   ].join("\n\n");
   static override usage = "token [rotate|create|ls|rm NAME…]";
   static override examples = [
@@ -205,7 +205,11 @@ async function removeTokens(
     if (removed.untold.length > 0) say(untoldSentence(removed));
     for (const sentence of workSentences(removed, stop)) say(sentence);
     if (removed.unstopped.length > 0) process.exitCode = 1;
-    return json === true ? asJson(removed) : `${removed.name} was revoked\n`;
+    if (json === true) return asJson(removed);
+    const fromLinks = (removed.linkTokens ?? []).map(
+      (each) => `${each} was revoked, because it came from a sign-in link of ${removed.name}\n`,
+    );
+    return [`${removed.name} was revoked\n`, ...fromLinks].join("");
   });
 }
 

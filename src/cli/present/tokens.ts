@@ -15,16 +15,18 @@ export function renderTokens(
     (each) => (each.user ?? each.own ?? each.maxPriority) !== undefined,
   );
   const hasAccounts = tokens.some(({ account }) => account !== undefined);
+  const hasLinks = tokens.some(({ issuer }) => issuer !== undefined);
   const rows = tokens.map(
-    ({ id, name, scope, types, createdAt, createdBy, expiresAt, user, account, ...limits }) => [
+    ({ id, name, scope, types, createdAt, createdBy, expiresAt, user, account, ...rest }) => [
       name,
       scope,
       `${age(createdAt, screen.now)} ago by ${createdBy}`,
       expiresAt === null ? "never" : expiryText(Date.parse(expiresAt) - screen.now),
       id,
       ...(hasTypes ? [types?.join(",") ?? "(all)"] : []),
-      ...(hasOwners ? [user ?? name, limitsText(limits)] : []),
+      ...(hasOwners ? [user ?? name, limitsText(rest)] : []),
       ...(hasAccounts ? [account ?? "-"] : []),
+      ...(hasLinks ? [issuerText(rest.issuer)] : []),
     ],
   );
   return renderTable(
@@ -37,10 +39,17 @@ export function renderTokens(
       ...(hasTypes ? ["TYPES"] : []),
       ...(hasOwners ? ["OWNER", "LIMITS"] : []),
       ...(hasAccounts ? ["ACCOUNT"] : []),
+      ...(hasLinks ? ["ISSUER"] : []),
     ],
     rows,
     screen,
   );
+}
+
+function issuerText(issuer: TokenView["issuer"]): string {
+  if (issuer === undefined) return "-";
+  if (issuer.token !== undefined) return `token ${issuer.token}`;
+  return `${issuer.user} on ${issuer.node ?? "an unknown node"}`;
 }
 
 function limitsText({ own, maxPriority }: OwnerLimits): string {

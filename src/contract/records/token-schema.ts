@@ -1,7 +1,19 @@
 import Type from "typebox";
 
 import { listOf } from "../schema/list-of.ts";
-import { milliseconds, text } from "./spec-schemas.ts";
+import { milliseconds, nodeId, text } from "./spec-schemas.ts";
+
+const linkIssuer = Type.Union([
+  Type.Object({ kind: Type.Literal("token"), id: text }),
+  Type.Object({
+    kind: Type.Literal("user"),
+    node: nodeId,
+    name: text,
+    userId: Type.Integer(),
+    isInPasswd: Type.Optional(Type.Literal(true)),
+    hasLocalToken: Type.Optional(Type.Literal(true)),
+  }),
+]);
 
 /** An access token as stored and as replicated to other nodes. */
 export const accessToken = Type.Object({
@@ -18,7 +30,9 @@ export const accessToken = Type.Object({
   createdBy: text,
   expiresAt: Type.Optional(milliseconds),
   fromLink: Type.Optional(Type.Literal(true)),
+  issuer: Type.Optional(linkIssuer),
   revoked: Type.Boolean(),
+  signedOut: Type.Optional(Type.Literal(true)),
 });
 
 const { name, scope, types, own, maxPriority } = accessToken.properties;

@@ -52,6 +52,16 @@ const AccessToken = Type.Object(
     ...ownerFields,
     own: Type.Optional(Type.Literal(true, { description: ownDescription })),
     fromLink: Type.Optional(Type.Literal(true, { description: "It comes from a sign-in link." })),
+    issuer: Type.Optional(
+      Type.Object(
+        {
+          token: Type.Optional(Type.String()),
+          user: Type.Optional(Type.String()),
+          node: Type.Optional(Type.String()),
+        },
+        { description: "Who created that link: a `token`, or a Unix `user` on a `node`." },
+      ),
+    ),
     createdAt: Rfc3339,
     createdBy: Type.String({ examples: ["local"] }),
     expiresAt: Type.Union([Rfc3339, Type.Null()], {
@@ -144,7 +154,7 @@ export const removeAccessToken = {
   path: "/token/:id",
   scope: "admin",
   refusesAnybody: true,
-  summary: "Revoke an access token on all nodes.",
+  summary: "Revoke an access token, and the tokens from its sign-in links, on all nodes.",
   params: Type.Object({
     id: Type.String({
       description: "A token's name, id or unique id prefix.",
@@ -162,7 +172,33 @@ export const removeAccessToken = {
     },
     { additionalProperties: false },
   ),
-  answers: { 200: Type.Interface([AccessToken], { untold, ...tokenWork }) },
+  answers: {
+    200: Type.Interface([AccessToken], {
+      untold,
+      linkTokens: Type.Optional(
+        Type.Array(Type.String(), {
+          description:
+            "The tokens from its sign-in links that were revoked with it. Their work counts as its own.",
+          examples: [["web-e4472270"]],
+        }),
+      ),
+      ...tokenWork,
+    }),
+  },
+} as const satisfies Route;
+
+export const signOut = {
+  method: "POST",
+  path: "/token/sign-out",
+  // No link gives less.
+  scope: "submit",
+  summary: "Revoke the caller's own token on all nodes, if it comes from a sign-in link.",
+  answers: {
+    200: Type.Object({
+      revoked: Type.Boolean({ description: "False if the caller has no token from a link." }),
+      untold,
+    }),
+  },
 } as const satisfies Route;
 
 /** Mirrors `CallerView` in core. */

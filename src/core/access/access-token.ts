@@ -1,6 +1,22 @@
 import { compareData } from "../compare.ts";
+import type { NodeId } from "../ids.ts";
 import { isLimited, type OwnerLimits } from "./owner.ts";
 import type { Scope } from "./scope.ts";
+
+/** A Unix user who has created a sign-in link without an access token. */
+export interface LinkUser {
+  readonly name: string;
+  readonly userId: number;
+  /** They are in /etc/passwd, so no directory service can be late with their entry. */
+  readonly isInPasswd?: true;
+  /** They presented the node's `local.token`. */
+  readonly hasLocalToken?: true;
+}
+
+/** Whose rights a token from a sign-in link has. */
+export type LinkIssuer =
+  | { readonly kind: "token"; readonly id: string }
+  | ({ readonly kind: "user"; readonly node: NodeId } & LinkUser);
 
 /** An access token as every node stores it. Only the token's holder knows the secret. */
 export interface AccessToken extends OwnerLimits {
@@ -28,7 +44,30 @@ export interface AccessToken extends OwnerLimits {
   readonly expiresAt?: number;
   /** It comes from a sign-in link. */
   readonly fromLink?: true;
+  /** Set with `fromLink`, except in older data. Read it with `issuerOf`. */
+  readonly issuer?: LinkIssuer;
   readonly revoked: boolean;
+  /** Set with `revoked` if its tasks keep their rights, as they do after an expiry. */
+  readonly signedOut?: true;
+}
+
+/** Whether the token's tasks have lost its rights too. */
+export function isWithdrawn(token: AccessToken): boolean {
+  return token.revoked && token.signedOut !== true;
+}
+
+/** The token after a revocation that also covers the rights of its tasks. */
+export function withdrawn(token: AccessToken): AccessToken {
+  return { ...asIssued(token), revoked: true };
+}
+
+/** The token after a revocation that leaves the rights of its tasks. */
+export function signedOut(token: AccessToken): AccessToken {
+  return token.revoked ? token : { ...token, revoked: true, signedOut: true };
+}
+
+function asIssued({ signedOut: _signedOut, ...token }: AccessToken): AccessToken {
+  return { ...token, revoked: false };
 }
 
 /**
@@ -36,10 +75,10 @@ export interface AccessToken extends OwnerLimits {
  * itself if `b` adds nothing.
  */
 export function joinTokens(a: AccessToken, b: AccessToken): AccessToken {
-  const order = compareData({ ...a, revoked: false }, { ...b, revoked: false });
-  const kept = order < 0 ? b : a;
-  const revoked = a.revoked || b.revoked;
-  return kept.revoked === revoked ? kept : { ...kept, revoked };
+  const kept = compareData(asIssued(a), asIssued(b)) < 0 ? b : a;
+  if (isWithdrawn(kept)) return kept;
+  if (isWithdrawn(a) || isWithdrawn(b)) return withdrawn(kept);
+  return a.revoked || b.revoked ? signedOut(kept) : kept;
 }
 
 /** Whether the token is valid at `now`. */
@@ -55,6 +94,6 @@ const expiredGraceMs = 24 * 3_600_000;
  * credentials of a limited token's tasks outlive its expiry, so its revocation must be kept.
  */
 export function isForgettable(token: AccessToken, now: number): boolean {
-  if (token.revoked && isLimited(token)) return false;
+  if (isWithdrawn(token) && isLimited(token)) return false;
   return token.expiresAt !== undefined && now > token.expiresAt + expiredGraceMs;
 }

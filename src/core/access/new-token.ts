@@ -1,3 +1,4 @@
+import type { LinkIssuer } from "./access-token.ts";
 import type { OwnerLimits } from "./owner.ts";
 import type { Scope } from "./scope.ts";
 
@@ -18,4 +19,5 @@ export interface NewToken extends OwnerLimits {
   readonly expiresAt?: number;
   /** It comes from a sign-in link. */
   readonly fromLink?: true;
+  readonly issuer?: LinkIssuer;
 }

@@ -14,6 +14,8 @@ export interface TokenView extends OwnerLimits {
   readonly types?: readonly string[];
   /** It comes from a sign-in link. */
   readonly fromLink?: true;
+  /** Who created that link: a token, or a Unix user on a node. All three are names. */
+  readonly issuer?: { readonly token?: string; readonly user?: string; readonly node?: string };
   readonly createdAt: string;
   readonly createdBy: string;
   /** Null if the token is valid until it is revoked. */
@@ -43,4 +45,12 @@ export interface TokenWork {
   readonly unstopped: readonly { readonly name: string; readonly reason: string }[];
 }
 
-export type RevokedToken = TokenView & UnconfirmedNodes & TokenWork;
+export interface RevokedToken extends TokenView, UnconfirmedNodes, TokenWork {
+  /** The names of the tokens from its links that were revoked with it. Absent if there are none. */
+  readonly linkTokens?: readonly string[];
+}
+
+export interface SignOut extends UnconfirmedNodes {
+  /** False if the caller has no token from a sign-in link. */
+  readonly revoked: boolean;
+}

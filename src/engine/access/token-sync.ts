@@ -13,20 +13,24 @@ interface TokenSyncDeps {
 }
 
 /**
- * Sends a new or revoked token to all nodes. Resolves with the names of those that did not confirm
- * it. They catch up by comparing token digests once they are reachable.
+ * Sends new or revoked tokens to all nodes. Resolves with the names of those that did not confirm
+ * them. They catch up by comparing token digests once they are reachable.
  */
-export async function broadcastToken(
+export async function broadcastTokens(
   { members, options }: TokenSyncDeps,
-  token: AccessToken,
+  changed: readonly AccessToken[],
 ): Promise<readonly string[]> {
-  const request = { kind: "learn-tokens", tokens: [token] } as const;
   const others = members.all().filter(({ member, status }) => {
     return status !== "left" && status !== "retired" && member.id !== options.nodeId;
   });
   const unconfirmed = others.map(async ({ member: { id, name } }) => {
-    const response = await members.rpc.call(id, request, limits.answerMsMax);
-    return response?.kind === "done" ? [] : [name];
+    for (let rest = changed; rest.length > 0;) {
+      const request = { kind: "learn-tokens", tokens: rest.slice(0, frameSize(rest)) } as const;
+      const response = await members.rpc.call(id, request, limits.answerMsMax);
+      if (response?.kind !== "done") return [name];
+      rest = rest.slice(request.tokens.length);
+    }
+    return [];
   });
   return (await Promise.all(unconfirmed)).flat();
 }

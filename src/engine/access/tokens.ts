@@ -1,4 +1,5 @@
 import { isForgettable, joinTokens, type AccessToken } from "../../core/access/access-token.ts";
+import { impliedRevocations } from "../../core/access/sign-in-link.ts";
 import { canonicalText } from "../../core/canonical.ts";
 import type { Hash } from "../../core/ids.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
@@ -11,7 +12,10 @@ export interface Tokens {
   all(): readonly AccessToken[];
   /** In no particular order. */
   where(matches: (token: AccessToken) => boolean): readonly AccessToken[];
-  /** Resolves once the merged tokens are on disk. @throws STORE_UNAVAILABLE */
+  /**
+   * Also revokes the tokens from the links of revoked tokens, whichever this node learns first.
+   * Resolves once the result is on disk. @throws STORE_UNAVAILABLE
+   */
   merge(tokens: readonly AccessToken[]): Promise<void>;
   /** Deletes tokens that expired more than a day ago, both at `time` and by this node's clock. */
   forget(time: number): Promise<void>;
@@ -40,8 +44,10 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
     const wanted = received.filter(
       (token) => tokens.has(token.id) || !isForgettable(token, clock.now()),
     );
-    const joined = wanted.map((token) => joinTokens(tokens.get(token.id) ?? token, token));
-    const changed = joined.filter((token) => token !== tokens.get(token.id));
+    const next = new Map(tokens);
+    for (const token of wanted) next.set(token.id, joinTokens(next.get(token.id) ?? token, token));
+    for (const token of impliedRevocations([...next.values()])) next.set(token.id, token);
+    const changed = [...next.values()].filter((token) => token !== tokens.get(token.id));
     if (changed.length === 0) return;
     await store.write(
       changed.map((token) => ({ kind: "put", table: "token", key: token.id, value: token })),
@@ -75,7 +81,7 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
   };
 }
 
-/** Covers only the id and the revoked flag, because a token's other fields never change. */
+/** Covers only the id and the revoked flag, so that it is the same in every release. */
 function digestOf(hash: Hash, tokens: readonly AccessToken[]): string {
   const known = tokens.map(({ id, revoked }) => (revoked ? `${id}-` : id));
   return hash(canonicalText(known)).slice(0, 16);

@@ -26,7 +26,8 @@ import { rfc3339 } from "../../core/rfc3339.ts";
 import type { NamedHeader } from "../../core/spec/spec.ts";
 import type { Cipher } from "../../ports/cipher.ts";
 import type { RestoreBatch, RestoreSource } from "../../ports/control/backup.ts";
-import { broadcastToken } from "../access/token-sync.ts";
+import { asRestored } from "../access/link-watch.ts";
+import { broadcastTokens } from "../access/token-sync.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { chunksOf } from "../base/chunks.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -134,10 +135,12 @@ export async function restoreBatch(deps: RestoreDeps, batch: RestoreBatch): Prom
   const { header, entries } = batch;
   assertLoading(deps, header.at);
   const results: Result[] = [];
-  const tokens = entries.flatMap((entry) => (entry.kind === "token" ? entry.token : []));
+  const tokens = entries.flatMap((entry) =>
+    entry.kind === "token" ? asRestored(deps, entry.token) : [],
+  );
   for (const { id } of tokens) if (!deps.tokens.get(id)) results.push("restored");
   await deps.tokens.merge(tokens);
-  await mapConcurrent(tokens, namedAtOnceMax, (token) => broadcastToken(deps, token));
+  await broadcastTokens(deps, tokens);
   results.push(
     ...(await restoreTasks(
       deps,

@@ -22,6 +22,7 @@ import type { Files } from "../../ports/files.ts";
 import type { Gpus } from "../../ports/gpus.ts";
 import type { KeyringStore } from "../../ports/keyring.ts";
 import type { Log } from "../../ports/log.ts";
+import type { Logins } from "../../ports/logins.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import type { Network } from "../../ports/network.ts";
 import type { Power } from "../../ports/power.ts";
@@ -45,6 +46,8 @@ export interface EnginePorts {
   readonly runner: Runner;
   /** Absent without the setting `accounts`. */
   readonly accounts?: Accounts | undefined;
+  /** Without it, local users never lose their rights. */
+  readonly logins?: Logins | undefined;
   readonly sockets?: Sockets;
   /** Absent on a node that has no cards to watch. */
   readonly gpus?: Gpus | undefined;

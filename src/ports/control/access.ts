@@ -1,7 +1,12 @@
 import type { Bearer } from "../../core/access/caller.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
 import type { IssuedLink, NewLink } from "../../core/access/sign-in-link.ts";
-import type { CreatedToken, RevokedToken, TokenView } from "../../core/access/token-view.ts";
+import type {
+  CreatedToken,
+  RevokedToken,
+  SignOut,
+  TokenView,
+} from "../../core/access/token-view.ts";
 
 /** Authenticates requests. */
 export interface BearerControl {
@@ -40,9 +45,12 @@ export interface AccessControl extends BearerControl, LinkControl {
    */
   createAccessToken(request: NewToken, createdBy: string): Promise<CreatedToken>;
   /**
-   * Permanently revokes a token on all nodes, by name, id or unique id prefix. With `stoppedBy`,
-   * it also pauses the token's schedules and cancels its tasks, even if it was revoked earlier.
+   * Permanently revokes a token and those from its links on all nodes, by name, id or unique id
+   * prefix. With `stoppedBy`, it also pauses their schedules and cancels their tasks, even if they
+   * were revoked earlier.
    * @throws TOKEN_UNKNOWN, ID_AMBIGUOUS
    */
   removeAccessToken(nameOrId: string, stoppedBy?: string): Promise<RevokedToken>;
+  /** Revokes the token with this id if it comes from a link. Its tasks keep their rights. */
+  signOut(id: string | undefined): Promise<SignOut>;
 }

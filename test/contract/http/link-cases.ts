@@ -11,6 +11,11 @@ export const linkCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/token/link/1?code=2", "QUERY_INVALID"],
     boundary: ["/token/link/1", 200],
   },
+  "POST /token/sign-out": {
+    right: ["/token/sign-out", 200],
+    wrong: ["/token/sign-out?id=1", "QUERY_INVALID"],
+    boundary: ["/token/sign-out", 200, {}],
+  },
   "POST /token/redeem": {
     right: ["/token/redeem", "LINK_INVALID", { code: "0".repeat(32) }],
     wrong: ["/token/redeem", "FIELD_INVALID", { code: "0", scope: "admin" }],

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 
 import { chooseAddress } from "../../../src/cli/web/link.ts";
-import { linkRights } from "../../../src/core/access/sign-in-link.ts";
+import { linkCaller } from "../../../src/core/access/sign-in-link.ts";
 import { createEngineWorld } from "../../support/engine-world.ts";
 import { serveRest } from "../../support/rest.ts";
 
@@ -56,7 +56,7 @@ test("refuses other tokens, tasks, --insecure callers and unknown users", async 
   const task = { "blanket-task": (await submit({})).id };
   expect(await link(task)).toMatchObject(refused);
   expect(await link({ ...task, ...(await holder({ scope: "admin" })) })).toMatchObject(refused);
-  expect(() => linkRights({ kind: "local" }, { owner: "local" }, false)).toThrow("Unix user");
+  expect(() => linkCaller(undefined, undefined, false)).toThrow("Unix user");
 });
 
 test("gives a person a token of their account, with their limits", async () => {
@@ -79,6 +79,32 @@ test("gives a person a token of their account, with their limits", async () => {
     maxPriority: 0,
   });
   expect(await link(ada)).toMatchObject(refused);
+  expect(await ask("POST /token/sign-out", ada)).toEqual({ revoked: true, untold: [] });
+  expect(await ask("GET /whoami", ada)).toMatchObject({ code: "TOKEN_INVALID" });
+});
+
+test("tells the holder of an account's token what they can do", async () => {
+  const { ask, link, holder, clock } = await start({}, { hasAccounts: true });
+  await clock.run(5_000);
+  const bob = await holder({ scope: "submit", account: "bob" });
+  expect((await link(bob)).error).toContain("ssh://bob@HOST");
+  expect((await ask("GET /token/", bob)).error).not.toContain("token create");
+});
+
+test("a sign-out revokes only a link's token, and revoking its issuer names it", async () => {
+  const { ask, holder, signIn } = await start();
+  const ops = await holder({ scope: "admin", name: "ops" });
+  const [gone, kept] = [await signIn(ops), await signIn(ops)];
+  for (const headers of [ops, {}])
+    expect(await ask("POST /token/sign-out", headers)).toMatchObject({ revoked: false });
+  await ask("POST /token/sign-out", gone);
+  const { name } = await ask("GET /whoami", kept);
+  expect(await ask("GET /token/")).toMatchObject([
+    { name: "ops" },
+    { name, issuer: { token: "ops" } },
+  ]);
+  expect(await ask("DELETE /token/ops")).toMatchObject({ linkTokens: [name] });
+  expect(await ask("GET /whoami", kept)).toMatchObject({ code: "TOKEN_INVALID" });
 });
 
 test("ends after five minutes by either clock, and at a restart", async () => {

@@ -46,6 +46,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "POST /hook/:name": all,
   "POST /token/link": { who: "login" },
   "GET /token/link/:id": all,
+  "POST /token/sign-out": all,
   "POST /token/redeem": { ...all, body: { code: "guessed" } },
   "GET /calendar/preview": { ...all, query: "name=nightly&when=@daily" },
   "GET /usage": { ...all, on: "running", query: "ids=:id" },

@@ -6,13 +6,14 @@ import {
   listAccessTokens,
   removeAccessToken,
   showCaller,
+  signOut,
 } from "../../../contract/routes/access.ts";
 import { restrictionOf, type CallerView } from "../../../core/access/caller.ts";
 import { personOf } from "../../../core/access/person.ts";
 import { refuseRenewal } from "../../../core/access/sign-in-link.ts";
 import type { AccessControl } from "../../../ports/control/access.ts";
 import type { StatusControl } from "../../../ports/control/status.ts";
-import { submitterOf, type CallerOptions } from "../callers.ts";
+import { submitterOf, tokenIdOf, type CallerOptions } from "../callers.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 export function serveAccess(app: FastifyInstance, { control }: RouteDeps<AccessControl>): void {
@@ -23,6 +24,7 @@ export function serveAccess(app: FastifyInstance, { control }: RouteDeps<AccessC
     const token = await control.createAccessToken(wish, submitterOf(request));
     return reply.header("cache-control", "no-store").code(201).send(token);
   });
+  serve(app, signOut, (request) => control.signOut(tokenIdOf(request)));
   serve(app, removeAccessToken, (request) =>
     control.removeAccessToken(
       request.params.id,

@@ -3,9 +3,10 @@ import type { AddressInfo } from "node:net";
 import type { FastifyInstance } from "fastify";
 
 import { checkLink, createLink, redeemLink } from "../../../contract/routes/sign-in-links.ts";
-import { linkRights } from "../../../core/access/sign-in-link.ts";
+import { linkCaller, linkRights } from "../../../core/access/sign-in-link.ts";
 import type { LinkControl } from "../../../ports/control/access.ts";
 import { submitterOf, tokenIdOf } from "../callers.ts";
+import type { LocalPolicy } from "../local/local-callers.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import type { TlsFiles } from "../tls.ts";
 import { lanUrl, readMachine } from "../web/lan-address.ts";
@@ -13,6 +14,7 @@ import type { WebDirectories } from "../web/serve-web.ts";
 import { findFile } from "../web/static-files.ts";
 
 interface LinkOptions {
+  readonly local: LocalPolicy;
   readonly tls: TlsFiles | undefined;
   readonly web: WebDirectories;
   readonly webUrl?: string | undefined;
@@ -21,10 +23,11 @@ interface LinkOptions {
 export function serveLinks(
   app: FastifyInstance,
   { control }: RouteDeps<LinkControl>,
-  { tls, web, webUrl }: LinkOptions,
+  { local, tls, web, webUrl }: LinkOptions,
 ): void {
   serve(app, createLink, async (request, reply) => {
-    const rights = linkRights(request.caller, request.actor, request.unixUser !== undefined);
+    const rights = linkRights(request.caller, request.actor);
+    const caller = linkCaller(tokenIdOf(request), request.unixUser, local.mode === "token");
     const facts = {
       owner: rights.user,
       scope: rights.scope,
@@ -33,7 +36,7 @@ export function serveLinks(
       webInstalled: (await findFile(web.installed, "index.html")) !== undefined,
     };
     const createdBy = submitterOf(request);
-    const link = await control.createLink({ rights, createdBy, callerToken: tokenIdOf(request) });
+    const link = await control.createLink({ rights, createdBy, caller });
     reply.header("cache-control", "no-store");
     return reply.code(201).send({ ...link, ...facts });
   });

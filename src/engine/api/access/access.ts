@@ -1,10 +1,16 @@
-import { isValid, type AccessToken } from "../../../core/access/access-token.ts";
+import {
+  isValid,
+  type AccessToken,
+  signedOut,
+  withdrawn,
+} from "../../../core/access/access-token.ts";
 import { reservedNames } from "../../../core/access/caller.ts";
 import { credentialText } from "../../../core/access/credential.ts";
 import type { NewToken } from "../../../core/access/new-token.ts";
 import { isLimited, ownerLimitsOf } from "../../../core/access/owner.ts";
 import { personOf } from "../../../core/access/person.ts";
-import type { CreatedToken, TokenView } from "../../../core/access/token-view.ts";
+import { fromLinksOf, issuerOf } from "../../../core/access/sign-in-link.ts";
+import type { CreatedToken, RevokedToken, TokenView } from "../../../core/access/token-view.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { hexOf } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
@@ -12,7 +18,7 @@ import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { AccessControl } from "../../../ports/control/access.ts";
 import { assertIsolated } from "../../access/isolation.ts";
 import { unconfinedNodes } from "../../access/task-rights.ts";
-import { broadcastToken } from "../../access/token-sync.ts";
+import { broadcastTokens } from "../../access/token-sync.ts";
 import type { Tokens } from "../../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../../base/ports.ts";
 import { assertReady, assertLoaded, type Session } from "../../base/session.ts";
@@ -38,23 +44,59 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
     ...createBearerApi(deps),
     ...createLinkApi({
       ports: deps.ports,
+      options: deps.options,
       tokens,
       assertCanCreate: (token) => assertCanCreate(deps, token),
       createToken: (token, createdBy) => createToken(deps, token, createdBy),
     }),
     accessTokens() {
       assertLoaded(deps);
-      const active = tokens.all().filter(({ revoked }) => !revoked);
-      return active.toSorted((a, b) => a.createdAt - b.createdAt).map(toView);
+      const all = tokens.all();
+      return all
+        .filter(({ revoked }) => !revoked)
+        .toSorted((a, b) => a.createdAt - b.createdAt)
+        .map((token) => toView(deps, token, all));
     },
     createAccessToken: (token, createdBy) => createToken(deps, token, createdBy),
-    async removeAccessToken(nameOrId, stoppedBy) {
+    removeAccessToken: (nameOrId, stoppedBy) => removeToken(deps, nameOrId, stoppedBy),
+    async signOut(id) {
       assertReady(deps);
-      const token = { ...findToken(deps, nameOrId, stoppedBy !== undefined), revoked: true };
-      await tokens.merge([token]);
-      const untold = await broadcastToken(deps, token);
-      return { ...toView(token), untold, ...(await tokenWork(deps, token.name, stoppedBy)) };
+      const token = id === undefined ? undefined : tokens.get(id);
+      if (token?.fromLink !== true) return { revoked: false, untold: [] };
+      return { revoked: true, untold: await publish(deps, [signedOut(token)]) };
     },
+  };
+}
+
+/** Stores the tokens. Resolves with the names of the nodes that have not confirmed them. */
+async function publish(
+  deps: AccessApiDeps,
+  changed: readonly AccessToken[],
+): Promise<readonly string[]> {
+  await deps.tokens.merge(changed);
+  return broadcastTokens(deps, changed);
+}
+
+async function removeToken(
+  deps: AccessApiDeps,
+  nameOrId: string,
+  stoppedBy: string | undefined,
+): Promise<RevokedToken> {
+  assertReady(deps);
+  const token = findToken(deps, nameOrId, stoppedBy !== undefined);
+  const all = deps.tokens.all();
+  const fromLinks = fromLinksOf(new Set([token.id]), all);
+  const now = deps.ports.clock.now();
+  const linkTokens = fromLinks.filter((each) => isValid(each, now)).map(({ name }) => name);
+  // A node of an older release revokes only the tokens that it is sent.
+  const revoked = [token, ...fromLinks].map(withdrawn);
+  const untold = await publish(deps, revoked);
+  const work = await tokenWork(deps, new Set(revoked.map(({ name }) => name)), stoppedBy);
+  return {
+    ...toView(deps, token, all),
+    untold,
+    ...(linkTokens.length > 0 && { linkTokens }),
+    ...work,
   };
 }
 
@@ -65,12 +107,11 @@ async function createToken(
 ): Promise<CreatedToken> {
   await assertCanCreate(deps, requested);
   const { token, secret } = newToken(deps, requested, createdBy);
-  await deps.tokens.merge([token]);
-  const untold = await broadcastToken(deps, token);
+  const untold = await publish(deps, [token]);
   const text = credentialText({ kind: "access", id: token.id, secret });
   const unconfined = isLimited(token) ? unconfinedNodes(deps) : [];
   return {
-    ...toView(token),
+    ...toView(deps, token, deps.tokens.all()),
     token: text,
     untold,
     ...(unconfined.length > 0 && { unconfined }),
@@ -162,7 +203,18 @@ function findToken(
   );
 }
 
-function toView(token: AccessToken): TokenView {
+function issuerView(
+  { tokens, members }: AccessApiDeps,
+  token: AccessToken,
+  all: readonly AccessToken[],
+): NonNullable<TokenView["issuer"]> {
+  const issuer = issuerOf(token, all);
+  if (issuer === undefined) return { user: token.user ?? token.createdBy };
+  if (issuer.kind === "token") return { token: tokens.get(issuer.id)?.name ?? token.createdBy };
+  return { user: issuer.name, node: members.find(issuer.node)?.member.name ?? issuer.node };
+}
+
+function toView(deps: AccessApiDeps, token: AccessToken, all: readonly AccessToken[]): TokenView {
   const { id, name, scope, types, user, createdAt, createdBy, expiresAt } = token;
   return {
     id,
@@ -172,7 +224,7 @@ function toView(token: AccessToken): TokenView {
     ...(user && { user }),
     ...personOf(token),
     ...ownerLimitsOf(token),
-    ...(token.fromLink && { fromLink: true }),
+    ...(token.fromLink && { fromLink: true, issuer: issuerView(deps, token, all) }),
     createdAt: rfc3339(createdAt),
     createdBy,
     expiresAt: expiresAt === undefined ? null : rfc3339(expiresAt),

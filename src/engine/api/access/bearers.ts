@@ -1,6 +1,6 @@
 // Finds the caller behind a credential.
 
-import { type AccessToken, isValid } from "../../../core/access/access-token.ts";
+import { type AccessToken, isValid, isWithdrawn } from "../../../core/access/access-token.ts";
 import type { Bearer } from "../../../core/access/caller.ts";
 import { type Credential, isSameSecret, readCredential } from "../../../core/access/credential.ts";
 import type { NewToken } from "../../../core/access/new-token.ts";
@@ -42,7 +42,7 @@ export function createBearerApi(deps: BearerDeps): BearerControl {
       const task = isTaskId(id) ? recordOf(deps, id) : undefined;
       const rights = task && storedLimits(task.decided.spec);
       if (task === undefined || rights === undefined) return undefined;
-      if (!isWithdrawn(deps, rights)) return bearerWith(deps, task, rights);
+      if (!areWithdrawn(deps, rights)) return bearerWith(deps, task, rights);
       throw new BlanketError(
         "TOKEN_INVALID",
         `this task has the rights of the token ${rights.name}, which was revoked; pass another with --token or BLANKET_TOKEN.`,
@@ -98,7 +98,7 @@ function attemptOf(
   if (kind === "task") return { kind, id };
   const task = recordOf(deps, id);
   const rights = task && credentialRights(deps, task);
-  if (!task || !rights || isWithdrawn(deps, rights)) return undefined;
+  if (!task || !rights || areWithdrawn(deps, rights)) return undefined;
   return { ...bearerWith(deps, task, rights), ...personOf(task.decided.spec) };
 }
 
@@ -106,9 +106,10 @@ function recordOf({ replica }: BearerDeps, id: TaskRecord["id"]): TaskRecord | u
   return replica.live(id)?.working ?? replica.rows.get(id)?.record;
 }
 
-/** The expiry of a token does not end the work that it has started. */
-function isWithdrawn({ tokens }: BearerDeps, { token }: Rights): boolean {
-  return token !== undefined && tokens.get(token)?.revoked === true;
+/** Neither an expiry nor a sign-out ends the work that a token has started. */
+function areWithdrawn({ tokens }: BearerDeps, rights: Rights): boolean {
+  const token = rights.token === undefined ? undefined : tokens.get(rights.token);
+  return token !== undefined && isWithdrawn(token);
 }
 
 function bearerWith({ replica }: BearerDeps, task: TaskRecord, rights: Rights): Bearer {

@@ -19,15 +19,17 @@ const listedMax = 100;
 /** A cancellation waits for its command to end. */
 const stopsAtOnce = 64;
 
-/** The work that the token `name` made or changed. With `stoppedBy`, it is also stopped. */
+/** The work that the tokens with these names made or changed. With `stoppedBy`, it is also stopped. */
 export async function tokenWork(
   deps: TokenWorkDeps,
-  name: string,
+  names: ReadonlySet<string>,
   stoppedBy: string | undefined,
 ): Promise<TokenWork> {
   const schedules = deps.named
     .all("schedule")
-    .filter(({ value }) => value.updatedBy === name || value.changedBy?.includes(name))
+    .filter(({ value }) =>
+      [value.updatedBy, ...(value.changedBy ?? [])].some((by) => names.has(by)),
+    )
     .map((schedule) => schedule.name);
   // The schedules go first, so that no tick starts a task after the tasks were listed.
   const unpaused =
@@ -42,7 +44,7 @@ export async function tokenWork(
         );
   const tasks = [...deps.replica.liveTasks()]
     .map(({ working }) => working)
-    .filter((task) => !isFinal(ownState(task)) && isWorkOf(task.decided.spec, name, schedules))
+    .filter((task) => !isFinal(ownState(task)) && isWorkOf(task.decided.spec, names, schedules))
     .toSorted((a, b) => a.createdAt - b.createdAt)
     .map(({ id }) => id);
   // Newest first, so that a dependent does not start when its dependency is cancelled.
@@ -61,11 +63,15 @@ export async function tokenWork(
 }
 
 /** A group stands for its members. A cleanup must run even if its task is cancelled. */
-function isWorkOf(spec: TaskSpec, name: string, schedules: readonly string[]): boolean {
+function isWorkOf(
+  spec: TaskSpec,
+  names: ReadonlySet<string>,
+  schedules: readonly string[],
+): boolean {
   if (spec.cleanupOf !== undefined) return false;
-  if (spec.changedBy?.includes(name)) return true;
+  if (spec.changedBy?.some((by) => names.has(by))) return true;
   if (spec.member !== undefined) return false;
-  return spec.submittedBy === name || schedules.includes(spec.schedule?.name ?? "");
+  return names.has(spec.submittedBy) || schedules.includes(spec.schedule?.name ?? "");
 }
 
 /** The token is revoked by now, so one failure must not hide the rest of the answer. */

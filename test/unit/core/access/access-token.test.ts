@@ -9,6 +9,7 @@ import { expect, test } from "vitest";
 import {
   isForgettable,
   isValid,
+  isWithdrawn,
   joinTokens,
   type AccessToken,
 } from "../../../../src/core/access/access-token.ts";
@@ -18,13 +19,16 @@ import { noon } from "../../../support/values.ts";
 const { expiresAt: _expiresAt, ...lasting } = { ...oneOfEach.token, revoked: false };
 
 /** One token, of which a newer version may have more to say. */
-const known = record({ revoked: boolean(), later: option(constantFrom(1, 2)) }).map(
-  ({ revoked, later }): AccessToken => ({
-    ...lasting,
-    revoked,
-    ...(later === null ? {} : { later }),
-  }),
-);
+const known = record({
+  revoked: boolean(),
+  signedOut: boolean(),
+  later: option(constantFrom(1, 2)),
+}).map(({ revoked, signedOut, later }): AccessToken => ({
+  ...lasting,
+  revoked,
+  ...(revoked && signedOut && { signedOut }),
+  ...(later === null ? {} : { later }),
+}));
 
 test("joining is the same in any order, any grouping and any number", () => {
   assert(
@@ -33,6 +37,7 @@ test("joining is the same in any order, any grouping and any number", () => {
       expect(joinTokens(joinTokens(a, b), c)).toEqual(joinTokens(a, joinTokens(b, c)));
       expect(joinTokens(a, { ...a })).toBe(a);
       expect(joinTokens(a, b).revoked).toBe(a.revoked || b.revoked);
+      expect(isWithdrawn(joinTokens(a, b))).toBe(isWithdrawn(a) || isWithdrawn(b));
     }),
   );
 });
