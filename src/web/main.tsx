@@ -1,5 +1,6 @@
 import { render } from "preact";
 
+import { followOtherTabs } from "./api/token.ts";
 import { App } from "./app/app.tsx";
 import { takeLinkCode } from "./app/link-sign-in.tsx";
 
@@ -18,6 +19,7 @@ try {
   Object.defineProperty(navigator, "language", { value: locale });
 }
 
+followOtherTabs();
 takeLinkCode();
 // A link that is pasted into an open tab does not load the page again.
 addEventListener("hashchange", takeLinkCode);

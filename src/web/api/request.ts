@@ -13,6 +13,8 @@ export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
   readonly withoutToken?: true;
+  /** The request is completed even if the tab is closed. */
+  readonly outlivesPage?: true;
 }
 
 /**
@@ -39,6 +41,7 @@ export async function open(
     body: content,
     signal,
     cache: "no-store",
+    keepalive: options.outlivesPage === true,
   }).catch((error: unknown) => {
     throw signal?.aborted ? error : unreachable("The node does not respond.");
   });

@@ -2,7 +2,7 @@ import { LocationProvider } from "preact-iso";
 import { useEffect } from "preact/hooks";
 
 import { followEvents } from "../api/events.ts";
-import { needsToken, token } from "../api/token.ts";
+import { hasEnded, needsToken } from "../api/token.ts";
 import { shareStreams } from "../api/updates.ts";
 import { uiRoot } from "../api/urls.ts";
 import { useQuery } from "../api/use-query.ts";
@@ -13,13 +13,15 @@ import { linkCode, LinkSignIn } from "./link-sign-in.tsx";
 import { Routes } from "./routes.tsx";
 import { Shell } from "./shell.tsx";
 import { SignIn } from "./sign-in.tsx";
+import { Ended } from "./sign-out.tsx";
 
 export function App() {
+  if (hasEnded.value) return <Ended />;
   const code = linkCode.value;
   if (code !== undefined) return <LinkSignIn key={code} code={code} />;
   return (
     <LocationProvider scope={uiRoot}>
-      {needsToken.value ? <SignIn /> : <Session key={token.value} />}
+      {needsToken.value ? <SignIn /> : <Session />}
       <Overlays />
     </LocationProvider>
   );

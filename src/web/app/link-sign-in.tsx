@@ -3,8 +3,9 @@ import { useEffect, useState } from "preact/hooks";
 
 import { linkFragment } from "../../core/access/sign-in-link.ts";
 import { api, messageOf } from "../api/request.ts";
-import { needsToken, setToken, token } from "../api/token.ts";
+import { token } from "../api/token.ts";
 import logo from "../logo.svg";
+import { signInWith } from "./sign-out.tsx";
 
 /** The code of the sign-in link that was opened, until it is used or dismissed. */
 export const linkCode = signal<string | undefined>(undefined);
@@ -62,7 +63,5 @@ export function LinkSignIn({ code }: { readonly code: string }) {
 async function redeem(code: string): Promise<void> {
   // The node would refuse the request if the stored token has expired.
   const made = await api("POST /token/redeem", {}, { code }, { withoutToken: true });
-  setToken(made.token, true);
-  needsToken.value = false;
-  dismiss();
+  await signInWith(made.token, "link");
 }

@@ -2,12 +2,12 @@ import type { ComponentChildren } from "preact";
 import { useLocation } from "preact-iso";
 
 import { connection } from "../api/events.ts";
-import { setToken, token } from "../api/token.ts";
+import { token } from "../api/token.ts";
 import { apiUrl, link } from "../api/urls.ts";
 import logo from "../logo.svg";
-import { discardDrafts } from "../ui/draft.ts";
 import { Icon, type IconName } from "../ui/icon.tsx";
 import { caller, can, isRestricted } from "./caller.ts";
+import { signOut } from "./sign-out.tsx";
 import { theme, toggleTheme } from "./theme.ts";
 
 interface Section {
@@ -110,10 +110,7 @@ function Footer() {
         <button
           type="button"
           class="button quiet icon"
-          onClick={() => {
-            discardDrafts();
-            setToken(undefined);
-          }}
+          onClick={() => void signOut()}
           title={`Sign out ${caller.value?.name ?? ""}`}
           aria-label="Sign out"
         >

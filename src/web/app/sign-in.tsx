@@ -1,13 +1,14 @@
 import { useState } from "preact/hooks";
 
 import { api, messageOf } from "../api/request.ts";
-import { needsToken, setToken, wasRejected } from "../api/token.ts";
+import { wasRejected } from "../api/token.ts";
 import logo from "../logo.svg";
 import { Command } from "../ui/copy.tsx";
+import { signInWith } from "./sign-out.tsx";
 
 export function SignIn() {
   const [problem, setProblem] = useState(
-    wasRejected.value ? "Your token has expired or was revoked." : undefined,
+    wasRejected ? "Your token has expired or was revoked." : undefined,
   );
 
   async function signIn(form: HTMLFormElement): Promise<void> {
@@ -15,9 +16,9 @@ export function SignIn() {
     const value = (fields.get("token") as string).trim();
     if (!/^[!-~]+$/.test(value)) return setProblem("That is not an access token.");
     try {
-      await api("GET /whoami", {}, undefined, { headers: { authorization: `Bearer ${value}` } });
-      setToken(value, fields.has("remember"));
-      needsToken.value = false;
+      const headers = { authorization: `Bearer ${value}` };
+      await api("GET /whoami", {}, undefined, { headers, withoutToken: true });
+      await signInWith(value, fields.has("remember") ? "remembered" : "tab");
     } catch (error) {
       setProblem(messageOf(error));
     }

@@ -1,8 +1,7 @@
 import { useState } from "preact/hooks";
 
-import { uiRoot } from "../api/urls.ts";
-
-const prefix = `blanket draft ${uiRoot} `;
+import { draftPrefix } from "../api/token.ts";
+import { caller } from "../app/caller.ts";
 
 export interface Draft<T> {
   /** Undefined until something is typed. */
@@ -12,11 +11,12 @@ export interface Draft<T> {
 }
 
 /**
- * A form's content, which survives reloads and navigation. It lasts only as long as the tab,
- * because it may contain secrets. `name` must not change while the component is mounted.
+ * A form's content, which survives reloads and navigation. It may contain secrets, so it lasts only
+ * as long as the tab and its caller. `name` must not change while the component is mounted.
  */
 export function useDraft<T>(name: string): Draft<T> {
-  const key = prefix + name;
+  // Without a token, the same address may lead to another user's ssh tunnel later.
+  const key = `${draftPrefix}${caller.peek()?.owner} ${name}`;
   const [value, setValue] = useState(() => {
     const stored = sessionStorage.getItem(key);
     return stored === null ? undefined : (JSON.parse(stored) as T);
@@ -29,10 +29,4 @@ export function useDraft<T>(name: string): Draft<T> {
       else sessionStorage.setItem(key, JSON.stringify(next));
     },
   };
-}
-
-/** For signing out: the next user of the tab must not see them. */
-export function discardDrafts(): void {
-  for (const key of Object.keys(sessionStorage))
-    if (key.startsWith(prefix)) sessionStorage.removeItem(key);
 }
