@@ -97,6 +97,11 @@ export function tokenIdOf({ headers }: FastifyRequest): string | undefined {
   return credential?.kind === "access" ? credential.id : undefined;
 }
 
+/** Whether a request was admitted with the token in the node's data directory. */
+export function hasLocalToken({ caller, headers }: FastifyRequest): boolean {
+  return caller?.kind === "local" && wordOf(headers.authorization) !== undefined;
+}
+
 /** `--insecure` does not count, because it must not reveal secrets. */
 export function isAdmin({ caller }: FastifyRequest): boolean {
   return caller?.kind === "local" || (caller?.kind === "token" && covers(caller.scope, "admin"));

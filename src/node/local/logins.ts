@@ -47,7 +47,7 @@ export function createLogins(
   }
 
   async function adminStanding(user: LinkUser): Promise<Standing> {
-    if (localAccess === "all" || (localAccess === "token" && user.hasLocalToken)) return "holds";
+    if (localAccess === "all" || user.hasLocalToken) return "holds";
     if (admin.admits({ ...user, groupIds: [] }, [])) return "holds";
     return admin.groups.length === 0 ? "lost" : confirmed(user, admin);
   }

@@ -25,11 +25,15 @@ const bearers: readonly Bearer[] = [
   { kind: "task", id: task },
 ];
 
+/** A sign-in link records the id of the admin's token. */
+const adminToken = `blanket_access_${"a".repeat(16)}_${"b".repeat(64)}`;
+
 async function start(options: Partial<HttpOptions> = {}): Promise<Rest> {
   const rest = await startRest(options);
   for (const bearer of bearers) {
     rest.control.bearers.set(bearer.kind === "task" ? "task" : bearer.name, bearer);
   }
+  rest.control.bearers.set(adminToken, { kind: "token", name: "admin", scope: "admin" });
   return rest;
 }
 
@@ -86,7 +90,10 @@ describe.each(closedRoutes.map((route) => [`${route.method} ${route.path}`, rout
 
     it(`takes the scope ${asked}, and no less`, async () => {
       for (const scope of scopes) {
-        const [status, code] = await outcome(route, outside(scope));
+        const [status, code] = await outcome(
+          route,
+          outside(scope === "admin" ? adminToken : scope),
+        );
         if (covers(scope, asked)) expect([401, 403, 429]).not.toContain(status);
         else expect([status, code]).toEqual([403, "SCOPE_EXCEEDED"]);
       }

@@ -52,7 +52,7 @@ test.each([
   ["all", {}, "holds"],
   ["owner", {}, "lost"],
   ["owner", { userId: 1_000 }, "holds"],
-  ["owner", { hasLocalToken: true }, "lost"],
+  ["owner", { hasLocalToken: true }, "holds"],
   ["token", {}, "lost"],
   ["token", { userId: 0 }, "holds"],
   ["token", { hasLocalToken: true }, "holds"],

@@ -5,8 +5,7 @@ import type { FastifyInstance } from "fastify";
 import { checkLink, createLink, redeemLink } from "../../../contract/routes/sign-in-links.ts";
 import { linkCaller, linkRights } from "../../../core/access/sign-in-link.ts";
 import type { LinkControl } from "../../../ports/control/access.ts";
-import { submitterOf, tokenIdOf } from "../callers.ts";
-import type { LocalPolicy } from "../local/local-callers.ts";
+import { hasLocalToken, submitterOf, tokenIdOf } from "../callers.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import type { TlsFiles } from "../tls.ts";
 import { lanUrl, readMachine } from "../web/lan-address.ts";
@@ -14,7 +13,6 @@ import type { WebDirectories } from "../web/serve-web.ts";
 import { findFile } from "../web/static-files.ts";
 
 interface LinkOptions {
-  readonly local: LocalPolicy;
   readonly tls: TlsFiles | undefined;
   readonly web: WebDirectories;
   readonly webUrl?: string | undefined;
@@ -23,11 +21,11 @@ interface LinkOptions {
 export function serveLinks(
   app: FastifyInstance,
   { control }: RouteDeps<LinkControl>,
-  { local, tls, web, webUrl }: LinkOptions,
+  { tls, web, webUrl }: LinkOptions,
 ): void {
   serve(app, createLink, async (request, reply) => {
     const rights = linkRights(request.caller, request.actor);
-    const caller = linkCaller(tokenIdOf(request), request.unixUser, local.mode === "token");
+    const caller = linkCaller(tokenIdOf(request), request.unixUser, hasLocalToken(request));
     const facts = {
       owner: rights.user,
       scope: rights.scope,
