@@ -9,9 +9,13 @@ export interface FakeAccess extends AccessControl {
   readonly bearers: Map<string, Bearer>;
 }
 
+/** It is always valid, and has an id, which a sign-in link records. */
+export const adminToken = `blanket_access_${"a".repeat(16)}_${"b".repeat(64)}`;
+
 /** AccessControl tokens in memory, whose secrets are their names. */
 export function createFakeAccess(): FakeAccess {
   const bearers = new Map<string, Bearer>();
+  bearers.set(adminToken, { kind: "token", name: "admin", scope: "admin", owner: "admin" });
   const tokens = new Map<string, TokenView>();
   return {
     bearers,

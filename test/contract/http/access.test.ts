@@ -13,6 +13,7 @@ import type { Route } from "../../../src/contract/rest/route.ts";
 import type { Bearer } from "../../../src/core/access/caller.ts";
 import { covers, scopes, type Scope } from "../../../src/core/access/scope.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
+import { adminToken } from "../../doubles/fake-access.ts";
 import { contractRoutes } from "../../support/contract-routes.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
@@ -25,15 +26,11 @@ const bearers: readonly Bearer[] = [
   { kind: "task", id: task },
 ];
 
-/** A sign-in link records the id of the admin's token. */
-const adminToken = `blanket_access_${"a".repeat(16)}_${"b".repeat(64)}`;
-
 async function start(options: Partial<HttpOptions> = {}): Promise<Rest> {
   const rest = await startRest(options);
   for (const bearer of bearers) {
     rest.control.bearers.set(bearer.kind === "task" ? "task" : bearer.name, bearer);
   }
-  rest.control.bearers.set(adminToken, { kind: "token", name: "admin", scope: "admin" });
   return rest;
 }
 

@@ -19,7 +19,7 @@ const listedMax = 100;
 /** A cancellation waits for its command to end. */
 const stopsAtOnce = 64;
 
-/** The work that the tokens with these names made or changed. With `stoppedBy`, it is also stopped. */
+/** The work that these tokens made or changed. With `stoppedBy`, it is also stopped. */
 export async function tokenWork(
   deps: TokenWorkDeps,
   names: ReadonlySet<string>,
