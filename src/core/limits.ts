@@ -24,7 +24,7 @@ export const limits = {
   absentAccountsMax: 128,
   /** A secret's value. Encrypted and in base64, it must fit in a spec. */
   secretBytesMax: 32 * 1024,
-  /** Secrets that a task type lists, or a task is given. The keeper searches the task's output for each. */
+  /** Secrets of one task type, or of one task. The keeper searches the task's output for each. */
   typeSecretsMax: 64,
   /** A JSON request body: enough for a maximal spec with heavy escaping. */
   bodyBytesMax: 512 * 1024,

@@ -3,7 +3,7 @@ import { amountOf } from "../resources/resources.ts";
 import { type Needs, hasOwnSecrets } from "../spec/needs.ts";
 import { isSubmittedType } from "../spec/submitted-file.ts";
 
-/** Undefined if any worker will do. An external worker runs no person's task, no file, and gets no secret. */
+/** Undefined if any worker will do. An external worker gets no person's task, file or secret. */
 export function wantedDriver(needs: Needs): string | undefined {
   const { type, driver, account } = needs;
   const needsNode = account !== undefined || isSubmittedType(type) || hasOwnSecrets(needs);

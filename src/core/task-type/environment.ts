@@ -113,7 +113,7 @@ export function secretsAsText(
     );
 }
 
-/** The problems of secrets that a caller passes directly. A step takes what it accepts from its run. */
+/** For secrets that a caller passes directly. A step takes only those of its run that it accepts. */
 export function checkPassedSecrets(
   type: TaskType,
   environment: Environment,

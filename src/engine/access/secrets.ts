@@ -21,7 +21,7 @@ export interface Secrets {
   valueOf(name: string): string | undefined;
   /** The values of those of the named secrets that are available. */
   environmentOf(names: readonly string[]): Environment;
-  /** Keeps the values of a task's sealed upload for `mask`, and forgets those of tasks that are no longer in use. */
+  /** Keeps the values of a sealed upload for `mask`, while one of its tasks is in use. */
   remember(
     task: TaskId,
     sha256: string,

@@ -137,6 +137,7 @@ test(
     await page.keyboard.press("Enter");
     const copy = await node.reaches(await submittedId(page), "SUCCESS");
     expect(copy).toMatchObject({ secretNames: ["WORD"] });
+    await page.getByRole("link", { name: "Details" }).click();
     await page.getByText("Secrets", { exact: true }).waitFor();
   },
 );

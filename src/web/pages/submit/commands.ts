@@ -65,7 +65,10 @@ function flag(name: string, value: string): string {
   return `${name}${value.startsWith("-") ? "=" : " "}${shellWord(value)}`;
 }
 
-/** Undefined if it would show a secret, or if a file's path has `=`, which curl cannot put into the name of a part. */
+/**
+ * Undefined if it would show a secret, or if a file's path has `=`, which curl cannot put into the
+ * name of a part.
+ */
 export function curlCommand(
   submission: Submission,
   { url, needsToken }: Target,
