@@ -113,7 +113,7 @@ export function secretsAsText(
     );
 }
 
-/** For secrets that a caller passes directly. A step takes only those of its run that it accepts. */
+/** For secrets that a caller passes directly. A step takes only those that it accepts. */
 export function checkPassedSecrets(
   type: TaskType,
   environment: Environment,
