@@ -1,7 +1,7 @@
 import { shownName } from "../core/file-name.ts";
 import { firstNames } from "./count.ts";
 
-/** Why an upload leaves out a path. `pattern` is one in `.blanketignore`, and `ignored` one of Git's. */
+/** `pattern` is a match in `.blanketignore`, and `ignored` one of Git's. */
 type Cause = "pattern" | "repository" | "dotenv" | "ignored";
 
 export interface LeftOut {

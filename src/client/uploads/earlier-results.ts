@@ -42,8 +42,8 @@ export function earlierResults(root: string, get: string | undefined): EarlierRe
 }
 
 /**
- * Tells whether a download into `root` wrote this path of the tree and it has not changed since. For
- * a directory, whose path ends with a slash, it tells whether a download wrote anything in it.
+ * Tells whether a download into `root` wrote this file, and it has not changed since. For a
+ * directory, whose path ends with a slash, it tells whether a download wrote anything in it.
  */
 export function resultsInPlace(root: string): (path: string) => boolean {
   let known: ReturnType<typeof read> | undefined;
