@@ -1,10 +1,5 @@
-import { isSecretName, masked } from "../core/task-type/mask.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { harmless } from "./harmless.ts";
-
-/** `NAME=value`, `--name=value` or `--name value`, up to the start of the value. */
-const setting = /(?<![\w-])(?:([\w-]+)=|(--[\w-]+) +(?![ -]))/g;
-const shellWord = /^(?:'[^']*'?|"[^"]*"?|\\.|[^ '"])*/;
 
 /** Of a command, only this many characters are shown. */
 const charactersMax = 1_000;
@@ -45,23 +40,10 @@ export function commandText(type: string, defaultEnv: TaskView["defaultEnv"]): s
 /** A whole script, with its line breaks and indentation. */
 export function commandLines(command: string): string {
   const lines = command.trimEnd().replaceAll("\t", "    ").split("\n");
-  return lines.map((line) => maskSettings(harmless(line))).join("\n");
+  return lines.map((line) => harmless(line)).join("\n");
 }
 
 function oneLine(text: string): string {
   const start = text.length > charactersMax ? `${text.slice(0, charactersMax)}…` : text;
-  return maskSettings(harmless(start).replaceAll(/\s+/g, " ").trim());
-}
-
-/** The node masks variables by their names, but does not look for such names inside a command. */
-function maskSettings(line: string): string {
-  let shown = "";
-  let from = 0;
-  for (const { 0: whole, 1: variable, 2: flag, index } of line.matchAll(setting)) {
-    if (index < from || !isSecretName(variable ?? flag ?? "")) continue;
-    const start = index + whole.length;
-    shown += line.slice(from, start) + masked;
-    from = start + (shellWord.exec(line.slice(start))?.[0].length ?? 0);
-  }
-  return shown + line.slice(from);
+  return harmless(start).replaceAll(/\s+/g, " ").trim();
 }

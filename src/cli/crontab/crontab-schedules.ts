@@ -2,6 +2,7 @@ import type { CrontabEntry } from "../../calendar/crontab.ts";
 import type { NewSchedule, ScheduleTask } from "../../client/schedules.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { jobEnvironment } from "../../core/schedule/cron-wrapper.ts";
+import { slug } from "../../core/schedule/imported-name.ts";
 import { originLabel, parseHours, sourceLabel } from "../../core/schedule/imported.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { defaultEvents } from "../../core/spec/notify-rule.ts";
@@ -40,12 +41,7 @@ export type Existing = Pick<
   readonly stemInFile?: string;
 };
 
-export function slug(text: string): string {
-  const plain = text.replaceAll(/[^\w.]+/g, "-").slice(0, 40);
-  return plain.replaceAll(/^[-.]+|[-.]+$/g, "") || "job";
-}
-
-/** The base name of the first program, after any `cd`. */
+/** A guess at the first program, after any `cd`. It identifies a job, and is not for display. */
 export function programOf(command: string): string {
   const words = command.replace(/^cd\s+\S+\s*(?:&&|;)/, "").split(/[\s;&|<>]+/);
   const program = words.find((word) => /[a-z]/i.test(word) && !word.includes("="));

@@ -43,7 +43,7 @@ function hash(text: string, length: number): string {
   return createHash("sha256").update(text).digest("base64url").slice(0, length);
 }
 
-/** The node shows only masked values, and a label must not help to guess a secret. */
+/** A label must not help to guess a hidden value. Stored labels have a command in this form too. */
 function recordOf(part: string, value: string | undefined): string | undefined {
   if (value === undefined) return undefined;
   return hash(part, nameLength) + hash(maskValue(part, value), valueLength);
@@ -100,8 +100,12 @@ export function mergeEntry(
   const theirs = partsOf(line);
   const ours = partsOf(before);
   const all = Object.keys({ ...theirs, ...ours });
-  const differing = all.filter(
-    (part) => recordOf(part, ours[part]) !== recordOf(part, theirs[part]),
+  // A record misses a change of a URL's password, which counts as an edit if the line is the same.
+  const isReadable = (part: string) => unchanged.includes(part) && !isMasked(ours[part] ?? "");
+  const differing = all.filter((part) =>
+    isReadable(part)
+      ? ours[part] !== theirs[part]
+      : recordOf(part, ours[part]) !== recordOf(part, theirs[part]),
   );
   const kept = differing.filter((part) => {
     // The comment and the events that no flag names are only defaults, so any edit wins.
@@ -172,6 +176,7 @@ function commandEdit(theirs: Parts, before: Existing, kept: readonly string[]): 
   const changed = Object.keys({ ...stored, ...wanted }).filter(
     (name) => wanted[name] !== stored[name],
   );
+  // An older node masks the password of a URL in a command too.
   if (changed.includes("DEFAULT_COMMAND") && isMasked(wanted["DEFAULT_COMMAND"] ?? "")) {
     const message = `the edited command of ${before.name} has a hidden password, which this change would lose; copy that command into the crontab.`;
     throw new BlanketError("FIELD_INVALID", message);

@@ -4,15 +4,16 @@ import { createHash } from "node:crypto";
 
 import type { CrontabEntry } from "../../calendar/crontab.ts";
 import { sameData } from "../../core/compare.ts";
+import { nameWithoutArguments, slug } from "../../core/schedule/imported-name.ts";
 import { importedJob, noteLabels, originLabel, sourceLabel } from "../../core/schedule/imported.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
+import { callsIn } from "../../core/task-type/command-words.ts";
 import {
   type Existing,
   type ImportOptions,
   isPinned,
   programOf,
   scheduleOf,
-  slug,
   type TitledEntry,
 } from "./crontab-schedules.ts";
 import { matchEdited } from "./edited-lines.ts";
@@ -86,8 +87,9 @@ export function nameEntries(
     if (name !== undefined) return { entry, name, twin: locked.find((one) => one.name === name) };
     const isTwin = (one: Existing) =>
       unsure.includes(one) || one.source !== null ? hasCommand(one) : isAlike(one);
+    const plain = entry.job ? stem : nameWithoutArguments(stem, callsIn(entry.command), sha256);
     // With the node in the name, machines can import one file at the same time.
-    const fresh = isPinned(entry, options) ? `${stem}-${slug(options.node)}` : stem;
+    const fresh = isPinned(entry, options) ? `${plain}-${slug(options.node)}` : plain;
     const twin = here.find((one) => !claimed.has(one) && isTwin(one));
     return { entry, name: takeName(fresh, taken), twin, strays };
   });
@@ -167,8 +169,12 @@ export function stemOf({
   user,
 }: Pick<CrontabEntry, "job" | "command" | "stdin" | "user">): string {
   const identity = job === undefined ? [user, command.trim(), stdin] : [job];
-  const hash = createHash("sha256").update(JSON.stringify(identity)).digest("hex").slice(0, 6);
+  const hash = sha256(JSON.stringify(identity)).slice(0, 6);
   return `cron-${slug(job ?? programOf(command))}-${hash}`;
+}
+
+function sha256(data: string | Uint8Array): string {
+  return createHash("sha256").update(data).digest("hex");
 }
 
 function takeName(wanted: string, taken: Set<string>): string {

@@ -175,6 +175,7 @@ function taskChanges({ task }: ScheduleView, flags: Flags, command: string | und
 function inWrapper({ environment }: ScheduleView["task"], command: string): string {
   const job = unwrapJob(environment["DEFAULT_COMMAND"]);
   if (job === undefined || startsWithWrapper(command)) return command;
+  // An older node masks the password of a URL in it.
   if (isMasked(job.input ?? ""))
     throw usage(
       "its input has a hidden password, which a new command would lose; import the job again.",

@@ -31,7 +31,7 @@ export function messageText(message: Message): string {
     task: message.task,
     type: message.type,
     owner: message.owner,
-    command: message.command,
+    program: message.program,
     schedule: message.schedule,
     scheduled: message.scheduledAt,
     state: message.state,
@@ -49,17 +49,16 @@ export function messageText(message: Message): string {
  * shows only its first lines, so the error comes first and the ids last.
  */
 export function chatText(message: Message, kept: number): string {
-  const { title, reason, log = "", command, task, node, schedule, type, at } = message;
+  const { title, reason, log = "", program, task, node, schedule, type, at } = message;
   const id = task?.slice(0, shortIdDigits);
   const owner = message.owner && `by ${message.owner}`;
-  const facts = [schedule ?? type, owner, id, node, durationText(message), at];
+  const facts = [schedule ?? type, program, owner, id, node, durationText(message), at];
   return paragraphs([
     lastLogLine(message),
     reason && !title.includes(reason) ? reason : "",
     listedText(message),
     failedText(message),
     endOf(log, kept).trimEnd(),
-    command ? `$ ${oneLine(command, limits.messageLineCharactersMax)}` : "",
     facts.filter(Boolean).join(", "),
   ]);
 }

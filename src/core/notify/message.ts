@@ -3,10 +3,8 @@ import type { Failure } from "../group/failures.ts";
 import { limits } from "../limits.ts";
 import type { TaskRecord } from "../record/record.ts";
 import { rfc3339 } from "../rfc3339.ts";
-import { importedCommand } from "../schedule/imported.ts";
 import type { SkippedTicks } from "../schedule/schedule.ts";
 import type { NotifyEvent } from "../spec/notify-rule.ts";
-import { maskCommand } from "../task-type/mask.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import { statedReason } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
@@ -37,8 +35,8 @@ export interface Message {
   readonly attempt?: number;
   /** In seconds. */
   readonly duration?: number | null;
-  /** For an imported cron job. */
-  readonly command?: string;
+  /** The name of the program that the command runs, if that is a plain word. */
+  readonly program?: string;
   /** For a failure or a recovery: the failures in a row, if they are counted. */
   readonly failures?: number;
   /** For a failed group: its first failures, and the number of further ones. */
@@ -53,7 +51,7 @@ export interface Message {
   readonly messages?: readonly Message[];
 }
 
-interface FailedMember extends Pick<TaskView, "item" | "state" | "exitCode" | "reason" | "node"> {
+export interface FailedMember extends Pick<TaskView, "item" | "state" | "exitCode" | "reason" | "node"> {
   /** Such as `align/7`. */
   readonly path: string;
   readonly task: string | null;
@@ -80,6 +78,7 @@ export function attemptDurationMs(record: TaskRecord, now: number): number | und
 interface TaskFacts {
   readonly failures?: number | undefined;
   readonly scheduleTitle?: string | undefined;
+  readonly program?: string | undefined;
 }
 
 export function taskMessage(
@@ -87,15 +86,13 @@ export function taskMessage(
   notice: Notice,
   task: TaskView,
   durationMs: number | undefined,
-  { failures = 0, scheduleTitle }: TaskFacts = {},
+  { failures = 0, scheduleTitle, program }: TaskFacts = {},
 ): Message {
   const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
   const given = workflowReason(task) ?? statedReason(task) ?? reasonOf(task);
   const reason = given && oneLine(given, limits.messageLineCharactersMax);
   const isExplained = reason && ["failure", "lost", "approval"].includes(notice.event);
-  const imported = importedCommand({ labels: task.labels, environment: task.defaultEnv });
-  const command = imported && maskCommand(imported);
-  const subject = scheduleTitle ?? subjectOf(task, command);
+  const subject = scheduleTitle ?? name ?? type;
   const inARow =
     notice.event === "failure" ? ` ${failures} times in a row` : ` after ${failures} failures`;
   const title = `${subject} ${verbs[notice.event]}${failures > 1 ? inARow : ""}${isExplained ? `: ${reason}` : ""}`;
@@ -112,13 +109,9 @@ export function taskMessage(
     node,
     attempt,
     duration: durationMs === undefined ? null : durationMs / 1_000,
-    ...(command !== undefined && { command: oneLine(command, 1_000) }),
+    ...(program !== undefined && { program: oneLine(program, limits.messageItemCharactersMax) }),
     ...(failures > 0 && { failures }),
   };
-}
-
-function subjectOf({ name, type }: TaskView, command: string | undefined): string {
-  return command === undefined ? (name ?? type) : `${name} (${oneLine(command, 60)})`;
 }
 
 /** Links to the message's task, or else its schedule, or else the overview. */
@@ -254,14 +247,14 @@ export function withLog(
   log: string,
   max: number = limits.messageLogCharactersMax,
 ): Message {
-  const plain = log
+  return { ...message, log: endOf(plainLog(log), max) };
+}
+
+export function plainLog(log: string): string {
+  return log
     .replaceAll(/\p{Cc}\[[\d;?]*[A-Za-z]/gu, (match) => (match.startsWith("\u001B") ? "" : match))
     .replaceAll(/\r\n?/g, "\n")
     .replaceAll(/[^\P{Cc}\n\t]/gu, "\uFFFD");
-  return {
-    ...message,
-    log: endOf(plain, max),
-  };
 }
 
 export function endOf(log: string, max: number): string {

@@ -93,25 +93,21 @@ export function addressPasswords(value: string): readonly string[] {
   );
 }
 
+/** The variable in which `blanket run` stores its command. A command is shown as it is. */
+const commandVariable = "DEFAULT_COMMAND";
+
 /** One variable's value as it may be shown. */
 export function maskValue(name: string, value: string): string {
+  if (name === commandVariable) return value;
   return isSecretName(name) ? masked : value.replace(addressPassword, `$1${masked}@`);
 }
 
-/** The start of `NAME=value` or `--name=value`. */
-const assignedName = /(?<![\w-])([\w-]+)=/g;
-/** A value that starts with an expansion only names the secret. */
-const literalValue = /^(?!"?[$`])(?:'[^']*'|"[^"]*"|[^\s;&|'"]+)/;
-
-/** Masks the secret-looking assignments, options and URLs of a shell command. */
-export function maskCommand(command: string): string {
-  const secrets = [...command.matchAll(assignedName)].filter(([, name = ""]) => isSecretName(name));
-  // From the end, so that the earlier places stay valid.
-  const shown = secrets.reduceRight((text, { index, 0: start }) => {
-    const end = index + start.length;
-    return text.slice(0, end) + text.slice(end).replace(literalValue, masked);
-  }, command);
-  return maskValue("", shown);
+/** The text that `maskSecrets` replaces: whole values, and the passwords of URLs. */
+export function hiddenValues(environment: Environment): readonly string[] {
+  return Object.entries(environment).flatMap(([name, value]) => {
+    if (maskValue(name, value) === value) return [];
+    return isSecretName(name) ? [value] : addressPasswords(value);
+  });
 }
 
 type Table = Readonly<Record<string, unknown>>;
@@ -160,11 +156,15 @@ function maskHook(table: unknown): unknown {
   return isName && isTable(shown) ? { ...shown, secret } : shown;
 }
 
+const commandKeys = new Set(["command", "wait_for", commandVariable]);
+
 function maskTable(table: Table): Table {
   const { name } = table;
   const declaresSecret = typeof name === "string" && isSecretName(name);
   return Object.fromEntries(
     Object.entries(table).map(([key, value]) => {
+      const isCommand = commandKeys.has(key) || (key === "value" && name === commandVariable);
+      if (isCommand && typeof value === "string") return [key, value];
       const isValue = declaresSecret && !["name", "description", "type", "command"].includes(key);
       return [key, isValue || isSecretName(key) ? masked : maskAny(value)];
     }),
@@ -175,7 +175,7 @@ function maskAny(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(maskItem);
   if (typeof value === "object" && value !== null) return maskTable(value as Table);
   if (typeof value !== "string") return value;
-  // In a command, `$PASSWORD` and `{{.PASSWORD}}` only name the secret.
+  // `$PASSWORD` and `{{.PASSWORD}}` only name the secret.
   return value.replace(addressPassword, (whole, start: string) =>
     /^(?:\$\w+|\$\{\w+\}|\{\{\.\w+\}\})@$/.test(whole.slice(start.length))
       ? whole

@@ -22,7 +22,7 @@ export type CausesDeps = StepViewsDeps;
 /** For each of up to three reads from other nodes, which may have just become unreachable. */
 const waitMsMax = 4_000;
 
-function inTime<T>({ ports }: CausesDeps, work: Promise<T>, ms = waitMsMax): Promise<T> {
+export function inTime<T>({ ports }: CausesDeps, work: Promise<T>, ms = waitMsMax): Promise<T> {
   return new Promise((resolve, reject) => {
     const cancel = ports.clock.after(ms, () => reject(new Error("its node did not answer")));
     void work.then(resolve, reject).finally(cancel);
@@ -50,7 +50,7 @@ export async function causesOf(deps: CausesDeps, group: TaskRecord) {
   return inTime(deps, firstFailures(source, deps.presenter.show(group), false), 2 * waitMsMax);
 }
 
-async function recordOf({ replica }: CausesDeps, id: string): Promise<TaskRecord> {
+export async function recordOf({ replica }: CausesDeps, id: string): Promise<TaskRecord> {
   const record = await replica.fetch(id as TaskId);
   if (record === undefined) throw lagging(`the task ${id}`);
   return record;

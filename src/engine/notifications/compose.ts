@@ -6,7 +6,6 @@ import { valueIn } from "../../core/named/named.ts";
 import {
   alarmMessage,
   attemptDurationMs,
-  failedMember,
   type Message,
   missedMessage,
   oneLine,
@@ -23,9 +22,17 @@ import type { TaskRecord } from "../../core/record/record.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
-import { type CausesDeps, causesOf, firstLogEnd, isFailedGroup } from "./causes.ts";
+import { causesOf, firstLogEnd, isFailedGroup } from "./causes.ts";
+import {
+  maskFailures,
+  maskReason,
+  scheduleSubject,
+  type Subject,
+  type SubjectDeps,
+  taskSubject,
+} from "./subjects.ts";
 
-export interface ComposeDeps extends CausesDeps {
+export interface ComposeDeps extends SubjectDeps {
   readonly copies: Copies;
   readonly named: NamedIndex;
 }
@@ -44,13 +51,18 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
   const { hash, clock } = deps.ports;
   const [only] = batch;
   if (only !== undefined && batch.length === 1) {
-    const message = messageOf(deps, only);
+    const subject = await subjectOf(deps, only);
+    const message = messageOf(deps, only, subject);
     if (isRedacted(deps, only)) return message;
-    if (isFailedGroup(only.record, only.notice)) return withCauses(deps, message, only.record);
-    return typeof message.node === "string"
-      ? withLog(message, await logEnd(deps, only.record), logCharactersMax(only.record))
-      : message;
+    if (isFailedGroup(only.record, only.notice))
+      return withCauses(deps, message, only.record, subject);
+    if (typeof message.node !== "string") return message;
+    const log = maskedLog(subject, await logEnd(deps, only.record));
+    return withLog(message, log, logCharactersMax(only.record));
   }
+  const listed = batch
+    .slice(0, limits.summaryListedMax)
+    .map(async (owed) => messageOf(deps, owed, await subjectOf(deps, owed)));
   const summary = summaryMessage(
     summaryId(
       hash,
@@ -58,7 +70,7 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
     ),
     clock.now(),
     batch.map(({ notice }) => notice.event),
-    batch.slice(0, limits.summaryListedMax).map((owed) => messageOf(deps, owed)),
+    await Promise.all(listed),
   );
   const [first, ...others] = batch.map(({ record }) => ownerFields(deps, record));
   return others.every((other) => sameData(other, first)) ? { ...summary, ...first } : summary;
@@ -86,12 +98,17 @@ function isRedacted({ options }: ComposeDeps, { record, notice }: Owed): boolean
   return isRemoved && options.hasAccounts === true;
 }
 
-function messageOf(deps: ComposeDeps, owed: Owed): Message {
-  return { ...readableMessage(deps, owed), ...ownerFields(deps, owed.record) };
+function subjectOf(deps: ComposeDeps, { record }: Owed): Promise<Subject> {
+  if (record.decided.spec.named === undefined) return taskSubject(deps, record);
+  return scheduleSubject(deps, valueIn(record, "schedule")?.definition.task);
 }
 
-function readableMessage(deps: ComposeDeps, owed: Owed): Message {
-  const message = fullMessage(deps, owed);
+function messageOf(deps: ComposeDeps, owed: Owed, subject: Subject): Message {
+  return { ...readableMessage(deps, owed, subject), ...ownerFields(deps, owed.record) };
+}
+
+function readableMessage(deps: ComposeDeps, owed: Owed, subject: Subject): Message {
+  const message = fullMessage(deps, owed, subject);
   if (!isRedacted(deps, owed)) return message;
   const { recipient, event } = owed.notice;
   // A name is free text, and the channel's task may put it into a command that `task_user` runs.
@@ -102,38 +119,63 @@ function readableMessage(deps: ComposeDeps, owed: Owed): Message {
 function fullMessage(
   { ports, presenter, named }: ComposeDeps,
   { id, record, notice, verdict }: Owed,
+  subject: Subject,
 ): Message {
-  const { missed } = notice;
+  const { missed, alarm } = notice;
+  const { mask, program } = subject;
   const { spec } = record.decided;
   const name = (spec.named ?? spec.schedule)?.name ?? "";
   const schedule = named.get("schedule", name);
   // A person may have taken the name since this run, and their title is private.
   const scheduleTitle =
     schedule?.account === accountIn(record) ? schedule?.definition.title : undefined;
-  if (missed !== undefined) return missedMessage(id, notice, name, missed, scheduleTitle);
-  if (spec.named !== undefined) return alarmMessage(id, notice, name, scheduleTitle);
+  const shownName = subject.name(name);
+  if (missed !== undefined) {
+    const ticks = { ...missed, reason: mask.text(missed.reason) };
+    return missedMessage(id, notice, shownName, ticks, scheduleTitle);
+  }
+  if (spec.named !== undefined) {
+    const shown = alarm && { alarm: { ...alarm, reason: mask.text(alarm.reason) } };
+    return alarmMessage(id, { ...notice, ...shown }, shownName, scheduleTitle);
+  }
   const task = presenter.show(record);
   const answer = `Run \`blanket approve ${record.id.slice(0, shortIdDigits)}\`, or \`reject\`.`;
-  const reason = notice.event === "approval" ? `${describeQuestions(spec)} ${answer}` : task.reason;
+  const reason =
+    notice.event === "approval"
+      ? `${mask.text(describeQuestions(spec))} ${answer}`
+      : maskReason(subject, task);
   return taskMessage(
     id,
     notice,
-    { ...task, reason },
+    {
+      ...task,
+      name: task.name && subject.name(task.name),
+      schedule: task.schedule && shownName,
+      reason,
+    },
     attemptDurationMs(record, ports.clock.now()),
-    { failures: verdict?.failures, scheduleTitle },
+    { failures: verdict?.failures, scheduleTitle, program },
   );
 }
 
 /** The message is sent even if its causes cannot be read, and then says so. */
-async function withCauses(deps: ComposeDeps, message: Message, group: TaskRecord) {
+async function withCauses(deps: ComposeDeps, message: Message, group: TaskRecord, own: Subject) {
   try {
     const { first, more } = await causesOf(deps, group);
+    const { failed, subjects } = await maskFailures(deps, first, own);
     const max = logCharactersMax(group);
-    const log = await firstLogEnd(deps, first, 4 * max).catch(missingLog);
-    return withLog({ ...message, failed: first.map(failedMember), moreFailed: more }, log, max);
+    const logged = subjects[first.findIndex(({ task }) => task?.node)] ?? own;
+    const log = maskedLog(logged, await firstLogEnd(deps, first, 4 * max).catch(missingLog));
+    return withLog({ ...message, failed, moreFailed: more }, log, max);
   } catch (error) {
     return withLog(message, `[the failures are not available: ${errorMessage(error)}]`);
   }
+}
+
+function maskedLog({ gap, mask }: Subject, log: string): string {
+  return gap === undefined
+    ? mask.log(log)
+    : `[the log is left out, because it cannot be masked: ${gap}]`;
 }
 
 function missingLog(error: unknown): string {

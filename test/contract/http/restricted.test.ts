@@ -16,7 +16,7 @@ const routes = await contractRoutes();
 const typeFiles = {
   render: `command = "true"\ntags = ["far"]\n[[environment.optional]]\nname = "SCENE"`,
   convert: `command = "true"\ntags = ["far"]\nallow_uploads = ["in", "a.csv"]`,
-  database: `command = "psql postgres://u:hunter1@db postgres://u:$PW@db"
+  database: `command = "psql postgres://u:public@db postgres://u:$PW@db"
 environment.default = [
   { name = "DB_PASSWORD", value = "hunter2", description = "kept" },
   { name = "DB_URL", value = "postgres://u:hunter3@db/" },
@@ -321,7 +321,7 @@ describe("masked values", () => {
       expect((await admin("POST", "/task/", { type, tags: ["far"] })).text).not.toContain("hunter");
     }
     expect((await admin("GET", "/task_type/database")).body).toMatchObject({
-      command: "psql postgres://u:***@db postgres://u:$PW@db",
+      command: "psql postgres://u:public@db postgres://u:$PW@db",
       environment: {
         default: [
           { name: "DB_PASSWORD", value: "***", description: "kept" },

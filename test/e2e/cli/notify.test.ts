@@ -130,6 +130,47 @@ test.for([[[]], [["--pack", "3"]]])(
   },
 );
 
+test("a job that prints its command and its variables leaks none of them", async () => {
+  const crontab = join(directory, "crontab");
+  const line = "set -x; env; P='a MARK1' ls -pMARK22 --user=me:MARK333 'Bearer MARK4444'";
+  writeFileSync(crontab, `DB_PASSWORD=MARK5\n@yearly P='a MARK6' true; ${line}\n`);
+  await cli.blanket("schedule", "import", crontab, "--notify", "ops,chat,mail");
+  const [{ name, task }] = await read("/schedule/");
+  expect(name).not.toContain("MARK");
+  // An earlier import took the name from any word.
+  const stored = { type: "bash_task", environment: { ...task.environment, DB_PASSWORD: "MARK5" } };
+  const body = { when: "@yearly", task: { ...stored, notify: task.notify } };
+  await rabbit.request("PUT", "/schedule/cron-MARK6-3fa94c", body);
+  const mailsBefore = smtp.mails.length;
+  for (const each of [name, "cron-MARK6-3fa94c"]) {
+    await cli.blanket("schedule", "run", each, "--wait");
+    const [{ id }] = await read(`/task/?schedule=${each}`);
+    await delivered(id, 3);
+    const log = expect.stringMatching(/DB_PASSWORD=\*{3}[^]*\+ ls \*{3}\nls: invalid option/);
+    expect(bodiesFor(id)).toMatchObject([{ program: "true", log }]);
+  }
+  expect(JSON.stringify([http.requests, smtp.mails.slice(mailsBefore)])).not.toContain("MARK");
+  expect(await cli.output("schedule", "show", name)).toContain(line);
+});
+
+test("short secrets and sealed values stay out of a message", async () => {
+  const { id } = await rabbit.submit({
+    type: "bash_task",
+    environment: {
+      DEFAULT_COMMAND: 'set -x; echo "$PIN $MY_KEY $SETTING $API_KEY"; false',
+      API_KEY: "qq4",
+    },
+    cwd: directory,
+    secrets: { PIN: "qq1" },
+    sealedEnvironment: { MY_KEY: "qq2", SETTING: "qq3" },
+    notify: { to: ["ops"] },
+  });
+  await delivered(id, 1);
+  const [{ log }] = bodiesFor(id);
+  expect(log).toContain("*** *** *** ***\n");
+  expect(log).not.toContain("qq");
+});
+
 test("notify test works through a node without the channel, and reports the real error", async () => {
   const viaOtter = createCli(otter.url);
   expect(await viaOtter.blanket("notify", "test", "mail")).toMatchObject({ code: 0 });

@@ -35,7 +35,7 @@ test.each([
   { environment: { default: [{ name: "API_TOKEN", value: "hunter2" }] } },
   { environment: { default: ["API_TOKEN=hunter2"] } },
   { schedule: [{ environment: { API_TOKEN: "hunter2" } }] },
-  { command: "set -e\npsql pg://app:hunter2@db/a\n" },
+  { environment: { default: [{ name: "DB", value: "pg://app:hunter2@db/a" }] } },
 ])("a masked value in %j is found", (document) => {
   expect(maskedPlaces(tomlOf(document))).toEqual([]);
   const text = tomlOf(maskTypeDocument(document));

@@ -9,11 +9,9 @@ import { ownerAddress } from "../../../../src/core/notify/addresses.ts";
 import { webhookFormats } from "../../../../src/core/notify/channel.ts";
 import { webhookBody } from "../../../../src/core/notify/chat.ts";
 import { headline, messageText, messageVariables } from "../../../../src/core/notify/formats.ts";
-import { taskMessage, withLog } from "../../../../src/core/notify/message.ts";
+import { withLog } from "../../../../src/core/notify/message.ts";
 import { joinExtensionFields } from "../../../../src/core/record/extension-fields.ts";
-import { originLabel } from "../../../../src/core/schedule/imported.ts";
 import { ownerMailFindings } from "../../../../src/present/health/cluster.ts";
-import { shownTask } from "../../../support/shown.ts";
 
 const seeded = { seed: 20, numRuns: 60 };
 const ruleOf = (notify) => parseSubmission({ type: "plain", notify }).notify;
@@ -216,22 +214,4 @@ test("doctor warns of {owner} without accounts, or on only some nodes", () => {
   expect(ownerMailFindings(channel, true)).toEqual([]);
   expect(ownerMailFindings(channel, false)).toHaveLength(1);
   expect(ownerMailFindings({ ...channel, nodes: ["rabbit", "otter"] }, true)).toHaveLength(1);
-});
-
-test.each([
-  ["dump -u root --password=hunter2 db", "dump -u root --password=*** db"],
-  ["A=1 RESTIC_PASSWORD='hunter 2'; restic", "A=1 RESTIC_PASSWORD=***; restic"],
-  ["curl 'http://h/?a=1&token=hunter2&key=2'", "curl 'http://h/?a=1&token=***&key=***'"],
-  ["psql postgres://me:hunter2@db", "psql postgres://me:***@db"],
-  ['TOKEN="$(cat t)" sync --keep=3', 'TOKEN="$(cat t)" sync --keep=3'],
-])("a message shows the imported command %j as %j", (command, shown) => {
-  const task = shownTask({
-    name: "job",
-    labels: { [originLabel]: "tab" },
-    defaultEnv: { DEFAULT_COMMAND: command },
-  });
-  expect(taskMessage("m", { event: "failure", since: 0 }, task, 0)).toMatchObject({
-    command: shown,
-    title: expect.stringContaining(shown),
-  });
 });

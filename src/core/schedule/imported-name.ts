@@ -1,0 +1,23 @@
+import type { Hash } from "../ids.ts";
+import { type Call, mainProgram } from "../task-type/command-words.ts";
+
+/** `schedule import` names a job `cron-WORD-HASH`, or `cron-WORD-HASH-NODE`. */
+const importedName = /^cron-(.+?)-([\da-f]{6})(?=-|$)/;
+
+/**
+ * The word in an imported job's name is a guess at its program, and can be a part of an argument.
+ * It stays only if it is a program of `calls`, or the name that its author gave an anacron job.
+ */
+export function nameWithoutArguments(name: string, calls: readonly Call[], hash: Hash): string {
+  const [start = "", word, digits = ""] = importedName.exec(name) ?? [];
+  if (word === undefined || hash(JSON.stringify([word])).startsWith(digits)) return name;
+  const programs = calls.flatMap(({ program, launchers }) => [program ?? [], launchers].flat());
+  if (programs.some((program) => slug(program) === word)) return name;
+  return `cron-${slug(mainProgram(calls) ?? "")}-${digits}${name.slice(start.length)}`;
+}
+
+/** Text as a part of a name. */
+export function slug(text: string): string {
+  const plain = text.replaceAll(/[^\w.]+/g, "-").slice(0, 40);
+  return plain.replaceAll(/^[-.]+|[-.]+$/g, "") || "job";
+}
