@@ -166,7 +166,7 @@ describe("with accounts", () => {
 
   it("keeps a submitted file from a colleague", async () => {
     const toml =
-      'environment.default = [{ name = "A", value = "canary" }]\nsteps.a.command = "echo canary"';
+      'environment.default = [{ name = "A", value = "canary" }]\nsteps.canary.command = "echo canary"';
     const digest = createHash("sha256").update(toml).digest("hex");
     await lab.ask(alice, `PUT /blob/${digest}`, toml);
     const body = { type: "./own.toml", uploads: [{ path: ".blanket/type.toml", sha256: digest }] };
@@ -175,10 +175,22 @@ describe("with accounts", () => {
     const file = `/task/${id}/files/.blanket/type.toml`;
     expect((await lab.call(alice, `GET ${file}`)).text).toContain(toml);
     const bob: Who = { user: "bob" };
-    const ofTask = [file, `/task/${id}`, `/task/${id}/steps`, `/task/?parent=${id}`];
+    const ofTask = [
+      file,
+      `/task/${id}`,
+      `/task/${id}/steps`,
+      `/task/?parent=${id}`,
+      "/task/?members=true",
+    ];
     for (const path of [...ofTask, "/task_type/", "/task_type/.%2Fown.toml"])
       expect((await lab.call(bob, `GET ${path}`)).text).not.toMatch(new RegExp(`canary|${digest}`));
     expect((await lab.call(bob, "POST /task/", body)).text).toContain("UPLOAD_INVALID");
+    await lab.ask(alice, "PUT /schedule/own", { when: "@yearly", task: body });
+    expect(await lab.ask(alice, "GET /schedule/own/file")).toMatchObject({
+      file: "own.toml",
+      toml,
+    });
+    expect((await lab.call(bob, "GET /schedule/own/file")).status).toBe(403);
   });
 
   // An import lost permissions in apache/streampipes#3887.

@@ -24,7 +24,7 @@ const showFlags = {
 export class ScheduleShow extends Command {
   static override summary = "Show a schedule, its recent runs and the ticks that did not run.";
   static override description =
-    "`blanket ps --schedule NAME` lists all of its runs. --toml and --to need the admin scope, and exit with code 1 if the file lacks a setting. See docs/git.md.";
+    "`blanket ps --schedule NAME` lists all of its runs. --toml and --to need the admin scope or the schedule's account, and exit with code 1 if the file lacks a setting. See docs/git.md.";
   static override usage = "schedule show SCHEDULE";
   static override examples = [
     "blanket schedule show backup",

@@ -14,7 +14,7 @@ import {
 import { runsAsUnderCron } from "../../core/schedule/cron-driver.ts";
 import { jobScript, startsWithWrapper, unwrapJob } from "../../core/schedule/cron-wrapper.ts";
 import { type DefinitionView, toDefinitionView } from "../../core/schedule/view.ts";
-import { isSubmittedType } from "../../core/spec/submitted-file.ts";
+import { stemOf, submittedIncludesDirectory } from "../../core/spec/submitted-file.ts";
 import { maskTypeDocument } from "../../core/task-type/mask.ts";
 import { evalCommand } from "../../core/task-type/shebang.ts";
 import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -54,6 +54,20 @@ export function scheduleFile(name: string, cluster: Cluster): ScheduleFile {
     .filter((note) => !draft.toml.includes(note));
   return { file: `${type}.toml`, ...draft, toml: notes.join("") + draft.toml, warnings };
 }
+
+/** Whether the schedule's file has only its own command, and nothing of a stored type. */
+export function hasOwnCommand(schedule: Exported, cluster: Cluster): boolean {
+  return shellKeys(schedule, cluster) !== undefined;
+}
+
+/** A schedule of a submitted file has no `[[schedule]]` table, so the file is printed as it is. */
+export function submittedScheduleFile({ task }: Exported, toml: string): ScheduleFile {
+  const hasIncludes = task.uploads?.some(({ path }) => path.startsWith(submittedIncludesDirectory));
+  const warnings = hasIncludes ? [includesWarning] : [];
+  return { file: `${stemOf(task.type)}.toml`, toml, uploads: [], omitted: [], warnings };
+}
+
+const includesWarning = "copy the files of files_to_include next to the file";
 
 export function loadTypeText(name: string, toml: string): LoadedType {
   return loadType(name, new TextEncoder().encode(toml));
@@ -160,10 +174,6 @@ function tableOf(
 /** It has all schedules of the type, so that each of them gives the same file. */
 function typeDraft(schedule: Exported, cluster: Cluster): Draft {
   const { type } = schedule.task;
-  if (isSubmittedType(type)) {
-    const message = `${schedule.name} runs the submitted file ${type}, so it has no file to apply; \`blanket show ${schedule.name} --toml\` prints the file of its newest run.`;
-    throw new BlanketError("TYPE_NOT_FOUND", message, { type });
-  }
   const stored = cluster.types.find(({ name }) => name === type)?.toml;
   const entry = cluster.entries.find(({ name }) => name === type);
   const { document } = stored === undefined ? (entry ?? {}) : loadTypeText(type, stored);
@@ -184,7 +194,7 @@ function typeDraft(schedule: Exported, cluster: Cluster): Draft {
     entry !== undefined &&
       entry.source !== "cluster" &&
       `${entry.configFile} takes precedence over the applied type, except for its schedules`,
-    "files_to_include" in document && "copy the files of files_to_include next to the file",
+    "files_to_include" in document && includesWarning,
   ];
   return {
     type,

@@ -254,9 +254,9 @@ export const exportDefinitions = {
 export const getScheduleFile = {
   method: "GET",
   path: "/schedule/:name/file",
-  scope: "admin",
+  scope: "submit",
   refusesAnybody: true,
-  summary: "Get a schedule as a type file, unmasked.",
+  summary: "Get a schedule as a type file, unmasked. Only for admins and the schedule's account.",
   params: getSchedule.params,
   answers: {
     200: Type.Object({
@@ -276,9 +276,10 @@ export const getScheduleFile = {
 export const exportDefinitionUpload = {
   method: "GET",
   path: "/export/definitions/:sha256",
-  scope: "admin",
+  scope: "submit",
   refusesAnybody: true,
-  summary: "Download one of the uploads of a cluster type or a schedule.",
+  summary:
+    "Download one of the uploads of a cluster type or a schedule. Only for admins and that schedule's account.",
   params: Type.Object({
     sha256: Type.String({ description: "The upload's SHA-256.", examples: [digest] }),
   }),

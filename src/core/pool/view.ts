@@ -1,4 +1,6 @@
+import { didYouMean } from "../did-you-mean.ts";
 import { formatDuration } from "../duration.ts";
+import { BlanketError } from "../errors.ts";
 import { formatRate, type PoolRule } from "../spec/pool-rule.ts";
 import type { TaskState } from "../task/state.ts";
 import type { Shortage } from "./pool.ts";
@@ -78,6 +80,13 @@ export function describeShortage(
     case undefined:
       return `${pool} has not granted it a permit yet`;
   }
+}
+
+export function unknownPool(name: string, known: readonly string[]): BlanketError {
+  const meant = didYouMean(name, known);
+  const advice = meant === undefined ? "run `blanket ls pools`." : `did you mean ${meant}?`;
+  const message = `there is no pool ${JSON.stringify(name.slice(0, 80))}; ${advice}`;
+  return new BlanketError("POOL_UNKNOWN", message, { name });
 }
 
 export function describePausedType(type: string): string {

@@ -4,6 +4,7 @@ import type { Actor, Changer, Person } from "../access/owner.ts";
 import type { TaskCause } from "../causes.ts";
 import { BlanketError } from "../errors.ts";
 import type { EventView } from "../events/event.ts";
+import { isPoolOfFile } from "../spec/submitted-file.ts";
 import type { AttemptView, TaskView } from "../task/task-view.ts";
 
 /** A caller without a token has no scope, and is admitted only if they may do everything. */
@@ -63,7 +64,6 @@ const publicFields = [
   "retries",
   "attempt",
   "parent",
-  "step",
   "index",
   "cleanupOf",
   "schedule",
@@ -105,6 +105,7 @@ const emptyFields: Omit<TaskView, keyof PublicFields> = {
   oomPolicy: null,
   image: null,
   driverOptions: {},
+  step: null,
   item: null,
   after: [],
   result: null,
@@ -139,6 +140,8 @@ export function privateTask(task: TaskView): TaskView {
   const view = { ...template };
   for (const field of publicFields) Reflect.set(view, field, task[field]);
   view.reason = publicReasons.get(task.cause) ?? null;
+  // It is named after a step.
+  if (task.pool && isPoolOfFile(task.pool)) Reflect.set(view, "pool", null);
   if (task.group) {
     const { columns: _columns, ...counts } = task.group;
     view.group = { ...counts, status: null };

@@ -1,9 +1,8 @@
-import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { namedId } from "../../core/named/named.ts";
 import { validTypes } from "../../core/pool/membership.ts";
 import { emptyPool, type Pool } from "../../core/pool/pool.ts";
-import type { PoolView, TypePauseView } from "../../core/pool/view.ts";
+import { type PoolView, type TypePauseView, unknownPool } from "../../core/pool/view.ts";
 import { describeBadPoolName, isPoolName } from "../../core/spec/pool-rule.ts";
 import { isTypeName, typeNameAdvice } from "../../core/spec/type-name.ts";
 import type { PoolControl } from "../../ports/control/pools.ts";
@@ -55,10 +54,7 @@ function findPool(deps: PoolApiDeps, name: string): PoolView {
   const types = validTypes(deps.ports.types.all());
   const names = poolNames(deps, types);
   if (names.includes(name)) return showPool(deps, name, types);
-  const meant = didYouMean(name, names);
-  const advice = meant === undefined ? "run `blanket ls pools`." : `did you mean ${meant}?`;
-  const message = `there is no pool ${JSON.stringify(name.slice(0, 80))}; ${advice}`;
-  throw new BlanketError("POOL_UNKNOWN", message, { name });
+  throw unknownPool(name, names);
 }
 
 async function setTypePaused(

@@ -1,6 +1,12 @@
+import { text } from "node:stream/consumers";
+
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import { scheduleFile } from "../../../config/task-type/schedule-file.ts";
+import {
+  hasOwnCommand,
+  scheduleFile,
+  submittedScheduleFile,
+} from "../../../config/task-type/schedule-file.ts";
 import { parseTypeBody } from "../../../config/task-type/type-body.ts";
 import {
   applyTaskType,
@@ -13,8 +19,11 @@ import {
 } from "../../../contract/routes/task-types.ts";
 import { invalid } from "../../../contract/schema/text-checks.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import type { Definitions, ScheduleFile } from "../../../core/named/applied-type.ts";
 import { pluginTypePrefix } from "../../../core/plugin/plugin.ts";
+import { isAdmin } from "../../../core/rights/privacy.ts";
 import { hasTimes } from "../../../core/spec/file-reference.ts";
+import { isSubmittedType, submittedFilePath } from "../../../core/spec/submitted-file.ts";
 import { isTypeName, typeNameAdvice } from "../../../core/spec/type-name.ts";
 import { maskTypeDocument } from "../../../core/task-type/mask.ts";
 import type { PoolControl } from "../../../ports/control/pools.ts";
@@ -71,13 +80,50 @@ export function serveTaskTypes(app: FastifyInstance, { control }: Deps): void {
     control.removeType(params.name, query.dryRun, sourceOf(query)),
   );
   serve(app, exportDefinitions, () => control.definitions());
-  serve(app, getScheduleFile, async ({ params }) => {
-    const { name } = await control.schedule(params.name);
-    return scheduleFile(name, { entries: await control.types(), ...control.definitions() });
+  serve(app, getScheduleFile, (request) => fileOfSchedule(control, request, request.params.name));
+  serve(app, exportDefinitionUpload, async (request, reply) => {
+    const { sha256 } = request.params;
+    const hasUpload = ({ task }: Exported) => task.uploads?.some((one) => one.sha256 === sha256);
+    if (!isAdmin(request.actor) && !ownSchedules(control, request).some(hasUpload))
+      throw notOwn("this upload");
+    return sendFile(reply, { node: await control.definitionUpload(sha256), path: `${sha256}.bin` });
   });
-  serve(app, exportDefinitionUpload, async ({ params: { sha256 } }, reply) =>
-    sendFile(reply, { node: await control.definitionUpload(sha256), path: `${sha256}.bin` }),
-  );
+}
+
+type Exported = Definitions["schedules"][number];
+
+/** Only an account proves who an owner is. Without one, the file would reveal hidden values. */
+function ownSchedules(control: Deps["control"], { actor: { account } }: FastifyRequest) {
+  const { schedules } = control.definitions();
+  return schedules.filter((one) => account !== undefined && one.account === account);
+}
+
+function notOwn(what: string): BlanketError {
+  const message = `${what} has unmasked values, so it needs the scope admin, or the account that the schedule runs as.`;
+  return new BlanketError("SCOPE_EXCEEDED", message, { scope: "admin" });
+}
+
+async function fileOfSchedule(
+  control: Deps["control"],
+  request: FastifyRequest,
+  reference: string,
+): Promise<ScheduleFile> {
+  const { name } = await control.schedule(reference);
+  const cluster = { entries: await control.types(), ...control.definitions() };
+  const readsAll = isAdmin(request.actor);
+  const readable = readsAll ? cluster.schedules : ownSchedules(control, request);
+  const schedule = readable.find((one) => one.name === name);
+  if (schedule === undefined && !readsAll) throw notOwn(`the file of ${name}`);
+  if (schedule === undefined) return scheduleFile(name, cluster);
+  const { type, uploads = [] } = schedule.task;
+  const file = isSubmittedType(type) && uploads.find(({ path }) => path === submittedFilePath);
+  if (file) {
+    const content = await control.definitionUpload(file.sha256);
+    return submittedScheduleFile(schedule, await text(content.read()));
+  }
+  if (readsAll || hasOwnCommand(schedule, cluster)) return scheduleFile(name, cluster);
+  const message = `${name} runs the stored type ${type}, whose unmasked file needs the scope admin; see \`blanket ls types\`.`;
+  throw new BlanketError("SCOPE_EXCEEDED", message, { scope: "admin" });
 }
 
 function sourceOf({ source }: { readonly source?: string }): string | undefined {

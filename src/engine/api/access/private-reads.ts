@@ -2,9 +2,10 @@
 
 import { type Actor, viewpointOf } from "../../../core/access/owner.ts";
 import type { TaskId } from "../../../core/ids.ts";
-import type { PoolTaskView, PoolView } from "../../../core/pool/view.ts";
+import { type PoolTaskView, type PoolView, unknownPool } from "../../../core/pool/view.ts";
 import { isAdmin, mayAccess, privateEvent, privateTask } from "../../../core/rights/privacy.ts";
 import { type ScheduleView, privateSchedule } from "../../../core/schedule/view.ts";
+import { isPoolOfFile } from "../../../core/spec/submitted-file.ts";
 import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { EventItem } from "../../../ports/control/events.ts";
@@ -36,11 +37,6 @@ export function privateReads(
   const schedule = (view: ScheduleView) =>
     mayAccess(actor, view.account) ? view : privateSchedule(view);
   const inPool = (view: PoolTaskView) => (isTheirs(view.id) ? view : { ...view, value: null });
-  const pool = (view: PoolView) => ({
-    ...view,
-    holders: view.holders.map(inPool),
-    waiters: view.waiters.map(inPool),
-  });
   return {
     list: async (filter, page) => (await api.list(await filterOf(filter), page)).map(task),
     count: async (filter) => api.count(await filterOf(filter)),
@@ -65,8 +61,7 @@ export function privateReads(
     events: async (...request) => withPrivateEvents(await api.events(...request), isTheirs),
     schedules: async (filter) => (await api.schedules(filter)).map(schedule),
     schedule: async (name) => schedule(await api.schedule(name)),
-    pools: () => api.pools().map(pool),
-    pool: (name) => pool(api.pool(name)),
+    ...(!isAdmin(actor) && privatePools(api, isTheirs, inPool)),
     // The tasks of hooks have no account.
     hooks: (query) => api.hooks(mayAccess(actor, undefined) ? query : { deliveries: false }),
     async commandsOnNode(node) {
@@ -76,9 +71,33 @@ export function privateReads(
   };
 }
 
-/** A series of searches would spell out a colleague's variables and labels. */
+/** The pools of a submitted file are named after its steps, so they are as private as its tasks. */
+function privatePools(
+  api: PersonControl,
+  isTheirs: (id: string) => boolean,
+  inPool: (view: PoolTaskView) => PoolTaskView,
+): Pick<PersonControl, "pools" | "pool"> {
+  function pools(): readonly PoolView[] {
+    return api.pools().flatMap((view) => {
+      const { name, holders, waiters } = view;
+      if (isPoolOfFile(name) && ![...holders, ...waiters].some(({ id }) => isTheirs(id))) return [];
+      return { ...view, holders: holders.map(inPool), waiters: waiters.map(inPool) };
+    });
+  }
+  function pool(name: string): PoolView {
+    const all = pools();
+    const names = all.map((view) => view.name);
+    const found = all[names.indexOf(name)];
+    if (found === undefined) throw unknownPool(name, names);
+    return found;
+  }
+  return { pools, pool };
+}
+
+/** A series of searches would spell out a colleague's variables, labels and steps. */
 function withoutGuesses(actor: Actor, filter: TaskFilter): TaskFilter {
-  const readsPrivate = filter.search !== undefined || (filter.labels ?? []).length > 0;
+  const readsPrivate =
+    (filter.search ?? filter.step) !== undefined || (filter.labels ?? []).length > 0;
   return readsPrivate && !isAdmin(actor) ? { ...filter, accounts: [actor.account] } : filter;
 }
 

@@ -3,7 +3,6 @@ import { useState } from "preact/hooks";
 
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { isAlways } from "../../../core/spec/schedule-definition.ts";
-import { isSubmittedType } from "../../../core/spec/submitted-file.ts";
 import { counted } from "../../../present/count.ts";
 import { api } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
@@ -102,7 +101,7 @@ export function ScheduleActions({ schedule }: { readonly schedule: ScheduleView 
         Edit
       </a>
       <DuplicateLink schedule={schedule} />
-      {!isSubmittedType(schedule.task.type) && <AsFileButton name={name} />}
+      <AsFileButton schedule={schedule} />
       <Action label="Delete" icon="trash" scope="submit" confirm={deleting} run={remove} />
       {isBackfilling && (
         <BackfillDialog schedule={schedule} onClose={() => setBackfilling(false)} />

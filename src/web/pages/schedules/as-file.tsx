@@ -1,29 +1,39 @@
 import { useState } from "preact/hooks";
 
+import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { isSubmittedType, runTypeName } from "../../../core/spec/submitted-file.ts";
 import { messageOf } from "../../api/request.ts";
 import { useQuery } from "../../api/use-query.ts";
-import { can } from "../../app/caller.ts";
+import { caller, can } from "../../app/caller.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { save } from "../task/download.tsx";
 
-/** Only for admins, because the file is not masked. */
-export function AsFileButton({ name }: { readonly name: string }) {
+interface Props {
+  readonly schedule: Pick<ScheduleView, "name" | "account" | "task">;
+}
+
+/** Only for admins and the schedule's account, because the file is not masked. */
+export function AsFileButton({ schedule }: Props) {
   const [isOpen, setOpen] = useState(false);
-  if (!can("admin")) return null;
+  const { account, task } = schedule;
+  const hasOwnFile = task.type === runTypeName || isSubmittedType(task.type);
+  const isOwn = account !== undefined && account === caller.value?.account;
+  if (!can("admin") && !(can("submit") && isOwn && hasOwnFile)) return null;
   return (
     <>
       <button type="button" class="button" onClick={() => setOpen(true)}>
         <Icon name="download" />
         As file
       </button>
-      {isOpen && <FileDialog name={name} onClose={() => setOpen(false)} />}
+      {isOpen && <FileDialog schedule={schedule} onClose={() => setOpen(false)} />}
     </>
   );
 }
 
-function FileDialog({ name, onClose }: { readonly name: string; readonly onClose: () => void }) {
+function FileDialog({ schedule, onClose }: Props & { readonly onClose: () => void }) {
+  const { name, task } = schedule;
   const { data, error } = useQuery("GET /schedule/:name/file", { name });
   const problems = error
     ? [messageOf(error)]
@@ -55,8 +65,12 @@ function FileDialog({ name, onClose }: { readonly name: string; readonly onClose
               <Command text={`blanket schedule show ${name} --to .`} />
             </>
           )}
-          <p class="muted">The file then takes the schedule over, with its history:</p>
-          <Command text={`blanket apply ${data.file} --adopt`} />
+          {can("admin") && !isSubmittedType(task.type) && (
+            <>
+              <p class="muted">The file then takes the schedule over, with its history:</p>
+              <Command text={`blanket apply ${data.file} --adopt`} />
+            </>
+          )}
         </>
       )}
     </Dialog>

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 
 import { loginOf } from "../../../../src/core/rights/rights.ts";
 import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
+import { startFileCluster } from "../../../support/file-cluster.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const as = (name, control) => control.asPerson(loginOf(name), control);
@@ -19,6 +20,27 @@ test("an archived task stays private", async () => {
   expect(await archived("bob", { search: "canary" })).toEqual([]);
   expect(await archived("bob", {})).toMatchObject([{ private: true }]);
   expect(JSON.stringify(await archived("bob", {}))).not.toContain("canary");
+});
+
+test("the names of steps are private, also in those of their pools", async () => {
+  const lab = await startFileCluster();
+  lab.script["canary"] = { runMs: 60_000 };
+  await lab.run("ada", '[steps.canary]\ncommand = "true"\nconcurrency.limit = 1');
+  await lab.pass(5_000);
+  const page = { limit: 9, offset: 0 };
+  const seenBy = (name) =>
+    lab.as(name, async (api) => ({
+      tasks: JSON.stringify(await api.list({ members: true }, page)).includes("canary"),
+      guess: (await api.count({ members: true, step: "canary" })) > 0,
+      pools: JSON.stringify(api.pools()).includes("canary"),
+    }));
+  expect(await seenBy("ada")).toEqual({ tasks: true, guess: true, pools: true });
+  expect(await seenBy("bob")).toEqual({ tasks: false, guess: false, pools: false });
+  const misspelled = lab.as("bob", (api) => api.pool("./flow.toml.canari@ada"));
+  await expect(misspelled).rejects.toMatchObject({
+    code: "POOL_UNKNOWN",
+    message: expect.not.stringContaining("canary"),
+  });
 });
 
 test("a task of task_user cannot be changed after its type has lost its secrets", async () => {
