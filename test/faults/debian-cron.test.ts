@@ -122,5 +122,5 @@ test("a crontab has the same effects, and sends the same output, as under Debian
   expect(blanket).toEqual(cron);
   expect(
     smtp.mails.map(({ raw }) => /^Subject:.*?\r\n(?! )/ms.exec(raw)[0].replaceAll("\r\n", "")),
-  ).toContainEqual(expect.stringContaining("(seq 3000; exit 3) failed"));
+  ).toContainEqual(expect.stringMatching(/cron-seq-\S+ failed/));
 });

@@ -67,13 +67,13 @@ test("three changed jobs run what was typed, and alert the phone", async () => {
   await eventually("the node is back", () => rabbit.root.output("blanket ls nodes"), waitMs);
 
   for (const [title, error, output] of [
-    ["Sync photos", /cannot access .\/gone-photos/, /copied 12 photos/],
-    ["Export notes", /cannot access .\/gone-notes/, /exported from \/home\/ada/],
+    ["Sync photos", /cannot access .\*{3}.: No such file/, /copied 12 photos/],
+    ["Export notes", /cannot access .\*{3}.: No such file/, /exported from \/home\/ada/],
     ["Check the disk", /only \d+ GB free/, /only \d+ GB free/],
   ] as const) {
     await openSchedule(phone, title);
     await phone.getByRole("button", { name: "Run now" }).click();
-    const find = () => alerts().find(({ body }) => error.test(body));
+    const find = () => alerts().find((one) => one.title.includes(title) && error.test(one.body));
     const alert = await eventually(`${title} alerts`, find, waitMs);
     expect(alert.title).toContain(title);
     expect(alert.click).toContain(`${ui}/tasks/`);

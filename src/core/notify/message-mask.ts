@@ -34,6 +34,8 @@ function isLong({ length }: string): boolean {
   return length >= argumentCharactersMin;
 }
 
+/** `env` prints the command of `blanket run`. */
+const commandSetting = "DEFAULT_COMMAND=";
 const chunk = /[^\s'"`]+/g;
 const atom = /[\p{L}\p{N}_.-]+/gu;
 
@@ -58,13 +60,13 @@ export function createMessageMask({ calls, variables, sealed, secrets }: Sensiti
 
   /** A line that names a program may repeat its call, so its short arguments go too. */
   function maskLine(line: string): string {
+    if (line.startsWith(commandSetting)) return commandSetting + masked;
     const [trace, traced = ""] = /^\++ (?:\S*\/)?(\S+)/.exec(line) ?? [];
     if (trace !== undefined && programs.has(traced))
       return trace === line ? line : `${trace} ${masked}`;
     const named = new Set(line.match(atom));
     const quoted = pieces.filter(
-      ({ call }) =>
-        trace !== undefined || line.startsWith("DEFAULT_COMMAND=") || named.has(call.program ?? ""),
+      ({ call }) => trace !== undefined || named.has(call.program ?? ""),
     );
     const isArgument = (word: string) =>
       !programs.has(word) && quoted.some(({ all }) => all.has(word));

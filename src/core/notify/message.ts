@@ -51,7 +51,10 @@ export interface Message {
   readonly messages?: readonly Message[];
 }
 
-export interface FailedMember extends Pick<TaskView, "item" | "state" | "exitCode" | "reason" | "node"> {
+export interface FailedMember extends Pick<
+  TaskView,
+  "item" | "state" | "exitCode" | "reason" | "node"
+> {
   /** Such as `align/7`. */
   readonly path: string;
   readonly task: string | null;

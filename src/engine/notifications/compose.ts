@@ -57,7 +57,10 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
     if (isFailedGroup(only.record, only.notice))
       return withCauses(deps, message, only.record, subject);
     if (typeof message.node !== "string") return message;
-    const log = maskedLog(subject, await logEnd(deps, only.record));
+    // The job has its schedule's name in a variable.
+    const { name = "" } = only.record.decided.spec.schedule ?? {};
+    const end = await logEnd(deps, only.record);
+    const log = maskedLog(subject, end.replaceAll(name, subject.name(name)));
     return withLog(message, log, logCharactersMax(only.record));
   }
   const listed = batch

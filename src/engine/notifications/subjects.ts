@@ -28,6 +28,7 @@ export type SubjectDeps = CausesDeps & UnsealDeps & FetchTypeDeps;
 export interface Subject {
   readonly program: string | undefined;
   readonly mask: MessageMask;
+  /** A task's or a schedule's name as a message may have it. */
   name(name: string): string;
   /** Why the mask may miss something. The log must then stay out of the message. */
   readonly gap: string | undefined;

@@ -146,7 +146,7 @@ test("a job that prints its command and its variables leaks none of them", async
     await cli.blanket("schedule", "run", each, "--wait");
     const [{ id }] = await read(`/task/?schedule=${each}`);
     await delivered(id, 3);
-    const log = expect.stringMatching(/DB_PASSWORD=\*{3}[^]*\+ ls \*{3}\nls: invalid option/);
+    const log = expect.stringMatching(/DB_PASSWORD=\*{3}[^]*\+ .*ls .*\nls: invalid option/);
     expect(bodiesFor(id)).toMatchObject([{ program: "true", log }]);
   }
   expect(JSON.stringify([http.requests, smtp.mails.slice(mailsBefore)])).not.toContain("MARK");

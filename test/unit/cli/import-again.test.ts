@@ -46,6 +46,19 @@ function start(state = {}) {
   };
 }
 
+test("an edit of only a URL's password stays, until the line changes", async () => {
+  const { load, editFirst, jobs } = start();
+  const command = () => jobs()[0].environment.DEFAULT_COMMAND;
+  await load("@daily psql pg://me:one@db");
+  await editFirst({
+    task: { cron: true, environment: { DEFAULT_COMMAND: "psql pg://me:two@db" } },
+  });
+  await load("@daily psql pg://me:one@db");
+  expect(command()).toBe("psql pg://me:two@db");
+  await load("@daily psql pg://me:three@db");
+  expect(command()).toBe("psql pg://me:three@db");
+});
+
 test.each([
   ["0 3 * * * ls /srv", "0 3 * * * ls /srv/gone", 0],
   ["@daily /bin/foo /bar", "@daily flock /run/l /bin/foo /bar argument", 0],

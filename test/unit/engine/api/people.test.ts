@@ -24,8 +24,8 @@ test("an archived task stays private", async () => {
 
 test("the names of steps are private, also in those of their pools", async () => {
   const lab = await startFileCluster();
-  lab.script["canary"] = { runMs: 60_000 };
-  await lab.run("ada", '[steps.canary]\ncommand = "true"\nconcurrency.limit = 1');
+  lab.script["slow"] = { runMs: 60_000 };
+  await lab.run("ada", '[steps.canary]\ncommand = "slow"\nconcurrency.limit = 1');
   await lab.pass(5_000);
   const page = { limit: 9, offset: 0 };
   const seenBy = (name) =>
