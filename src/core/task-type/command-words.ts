@@ -12,7 +12,7 @@ export interface Call {
   readonly launchers: readonly string[];
   /** All other words as they are written, with assignments, redirections and here-documents. */
   readonly words: readonly string[];
-  /** It is text for people: a comment, or an `echo` whose output goes to the log. */
+  /** Its plain words are no arguments, as in a comment, or an `echo` that writes to the log. */
   readonly isProse?: boolean;
 }
 
@@ -35,10 +35,7 @@ const setup = /^(?:cd|set|export|umask|ulimit|source|test|trap|[.:]|\[\[?)$/;
 const keyword = /^(?:for|case|function|fi|done|esac)$/;
 
 export function callsIn(script: string, isShell = true): readonly Call[] {
-  if (!isShell || otherLanguageOf(script) !== undefined) {
-    const program = plainName(interpreterOf(script)?.program);
-    return [{ program, launchers: [], words: [script] }];
-  }
+  if (!isShell || otherLanguageOf(script) !== undefined) return callsInOtherLanguage(script);
   const calls: Call[] = [];
   const tokens = new RegExp(token);
   let words: string[] = [];
@@ -67,6 +64,16 @@ export function callsIn(script: string, isShell = true): readonly Call[] {
   }
   endCall(false);
   return calls;
+}
+
+/** Its strings count as arguments. Plain words outside them are code, which a traceback names. */
+function callsInOtherLanguage(script: string): readonly Call[] {
+  const call = { program: plainName(interpreterOf(script)?.program), launchers: [] };
+  const strings = script.match(/("""|'''|`)[^]*?\1|".*"|'.*'/g) ?? [];
+  return [
+    { ...call, words: strings },
+    { ...call, words: [script], isProse: true },
+  ];
 }
 
 /** The start of `rest` that belongs to the last here-document of `line`. */

@@ -53,6 +53,7 @@ test.each([
   ["sh -c 'tool -pHunter2'", "line 1: tool -pHunter2", "line 1: tool ***"],
   ["ftp <<EOF\nHunter2\nEOF\nls", "?Invalid: Hunter2", "?Invalid: ***"],
   ["echo swordfish | su", "su said swordfish", "su said ***"],
+  ['#!/usr/bin/python3\nraise KeyError("swordfish")', "KeyError: swordfish", "KeyError: ***"],
   ["echo Hunter2", "Hunter2", "***"],
   ["tool Hunter2", "Hun\u001B[1mter2", "***"],
   ["tool Hunter2", "[cut: the last 9 of 99 bytes]\nter2 x", "[cut: the last 9 of 99 bytes]\n x"],
