@@ -15,7 +15,7 @@ import { linksAmong, outerLinkText, resolveLink } from "../../archive/inner-link
 import { localAccessOf } from "../../archive/local-script.ts";
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { shownName } from "../../core/file-name.ts";
+import { hasRawBytes, shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { isReservedPath } from "../../core/output/upload-path.ts";
@@ -152,18 +152,20 @@ function isLeftOut(scan: Scan, scope: Scope, path: string, cause: Verdict): bool
 
 function scanEntry(scan: Scan, path: string, scope: Scope, verdict: Verdict): void {
   const local = join(scan.root, path);
-  const stats = lstatSync(bytesOf(local));
+  // Node.js takes a string faster than a buffer.
+  const place = hasRawBytes(local) ? bytesOf(local) : local;
+  const stats = lstatSync(place);
   if (!stats.isDirectory() && scan.isDownloaded?.(path, stats)) return;
   if (scan.isAtTop && isReservedPath(path)) {
     scan.skipped.push(`${local}, because Blanket uses that name in the task's directory`);
-  } else if (join(scan.realRoot, path) === scan.results) {
+  } else if (scan.results !== undefined && join(scan.realRoot, path) === scan.results) {
     scan.skipped.push(`${local}, because it holds the results of an earlier --get`);
   } else if (stats.isDirectory()) {
     scanSubdirectory(scan, path, stats, () => scanDirectory(scan, `${path}/`, scope, verdict));
   } else if (stats.isSymbolicLink()) {
     scanLink(scan, path, nameOf(readlinkSync(bytesOf(local), "buffer")), modifiedAtOf(stats));
   } else if (stats.isFile()) {
-    accessSync(bytesOf(local), constants.R_OK);
+    accessSync(place, constants.R_OK);
     scan.entries.push(fileEntry({ path: local, seen: seenOf(stats) }, path, stats.mode));
   } else {
     const kind = stats.isSocket() ? "socket" : stats.isFIFO() ? "named pipe" : "device";
