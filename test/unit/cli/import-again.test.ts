@@ -50,7 +50,7 @@ test("an edit of only a URL's password stays, until the line changes", async () 
   const { load, editFirst, jobs } = start();
   const command = () => jobs()[0].environment.DEFAULT_COMMAND;
   await load("@daily psql pg://me:one@db");
-  await editFirst({
+  editFirst({
     task: { cron: true, environment: { DEFAULT_COMMAND: "psql pg://me:two@db" } },
   });
   await load("@daily psql pg://me:one@db");
