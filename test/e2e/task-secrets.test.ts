@@ -69,6 +69,13 @@ test("only the owner's exec gets it", async () => {
   await output("cancel", id);
 });
 
+test("an external worker does not get the task, and `why` says so", async () => {
+  await node.request("POST", "/worker/", { external: true, tags: ["far", "bash", "unix"] });
+  const id = (await output("run", "-q", "--secret", "WORD", "-t", "far", "--", "true")).trim();
+  expect(await output("why", id)).toContain("external workers, which get no secrets");
+  await output("cancel", id);
+});
+
 test("a schedule keeps it through an edit, and can get another value or lose it", async () => {
   const run = async () => {
     const id = (await output("schedule", "run", "tick", "-q")).trim();

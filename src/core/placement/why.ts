@@ -7,7 +7,7 @@ import { amountOf, gpuCountOf } from "../resources/resources.ts";
 import { fitOf, holdFor, namesWith, type Room, totalOf } from "../resources/room.ts";
 import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
-import type { Needs } from "../spec/needs.ts";
+import { type Needs, hasOwnSecrets } from "../spec/needs.ts";
 import { isSubmittedType, fileRequirements } from "../spec/submitted-file.ts";
 import { isOpenTo, missingTags, needsGpus, type SlotKind, suits } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem, describeJobsInUse } from "./why-no-driver.ts";
@@ -97,7 +97,7 @@ function whyUnable(needs: Needs, groups: readonly WorkerGroup[]): string {
   const working = groups.filter(
     (group) => group.total > 0 && acceptsTasks(group) && isOpenTo(group, needs),
   );
-  if (working.length === 0) return "no live node accepts tasks";
+  if (working.length === 0) return `no live node accepts tasks${uncounted(needs)}`;
   const small = working.filter((group) => matches(needs, group));
   if (needs.resources !== undefined && small.length > 0) {
     const isEveryNode = nodesOf(small).length === nodesOf(working).length;
@@ -107,7 +107,13 @@ function whyUnable(needs: Needs, groups: readonly WorkerGroup[]): string {
     );
   }
   const isTagged = working.some((group) => missingTags(needs.tags, group.tags).length === 0);
-  return isTagged ? noTypeOnMatchingNodes(needs) : noTags(needs, working);
+  return isTagged ? noTypeOnMatchingNodes(needs) : noTags(needs, working) + uncounted(needs);
+}
+
+/** An external worker may have what the task lacks, but it is not among the task's groups. */
+function uncounted(needs: Needs): string {
+  if (!hasOwnSecrets(needs) || configuredDriver(needs) !== undefined) return "";
+  return ", apart from any external workers, which get no secrets";
 }
 
 /** Set if some node could run the task, were its cards not busy or broken. */
