@@ -1,4 +1,4 @@
-import { joinChunks } from "../bytes.ts";
+import { joinChunks, joined } from "../bytes.ts";
 
 /** Replaces secret values in a stream of bytes. The result does not depend on the chunking. */
 export interface Masker {
@@ -7,6 +7,8 @@ export interface Masker {
    * The caller may reuse `chunk` afterwards.
    */
   push(chunk: Uint8Array): Uint8Array;
+  /** Like `push`, but the result may be a part of `chunk`. */
+  pushWithoutCopy(chunk: Uint8Array): Uint8Array;
   /**
    * Returns the bytes that are held back, if they are too few to give a value away. If one does
    * follow, its rest is masked.
@@ -63,21 +65,27 @@ export function createMasker(values: readonly string[]): Masker {
     }
     waiting = waiting.filter(({ from }) => from > safe);
     const rest = Math.max(done, safe) - base;
-    parts.push(bytes.subarray(done - base, rest));
+    const last = bytes.subarray(done - base, rest);
     held = joinChunks([bytes.subarray(rest)]);
-    return joinChunks(parts);
+    return parts.length === 0 ? last : joinChunks([...parts, last]);
+  }
+
+  function pushWithoutCopy(chunk: Uint8Array): Uint8Array {
+    partial = 0;
+    for (const { filter, searches } of groups) {
+      const starts = filter(chunk);
+      for (const search of searches)
+        partial = Math.max(partial, search(chunk, starts, length, waiting));
+    }
+    length += chunk.length;
+    return release(joined(held, chunk), length - partial);
   }
 
   return {
+    pushWithoutCopy,
     push(chunk) {
-      partial = 0;
-      for (const { filter, searches } of groups) {
-        const starts = filter(chunk);
-        for (const search of searches)
-          partial = Math.max(partial, search(chunk, starts, length, waiting));
-      }
-      length += chunk.length;
-      return release(held.length === 0 ? chunk : joinChunks([held, chunk]), length - partial);
+      const bytes = pushWithoutCopy(chunk);
+      return bytes.buffer === chunk.buffer ? joinChunks([bytes]) : bytes;
     },
     releaseShortTail: () => (partial <= shortTailBytes ? release(held, length) : new Uint8Array(0)),
     end: () => release(held, length),

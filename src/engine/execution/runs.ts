@@ -60,7 +60,7 @@ export interface Run {
   startedAt?: number;
   /** The variables that the client of an interactive task gave. They are never stored. */
   clientEnvironment?: RunRequest["environment"];
-  /** The values of its environment that are masked in whatever it reports. They are never stored. */
+  /** The values that are masked in whatever it reports. They are never stored. */
   hidden?: readonly string[];
 }
 

@@ -80,19 +80,28 @@ export function createDisk(): Disk {
   };
 }
 
-/** Writes bytes from memory. Calls `done` before it returns, or else calls `waits` first. */
+/**
+ * Writes bytes from memory, which the caller may reuse once this returns. Calls `done` before it
+ * returns, or else calls `waits` first.
+ */
 export function writeAll(
   disk: Disk,
   sink: Sink,
-  bytes: Uint8Array,
+  given: Uint8Array,
   { waits, done }: { readonly waits: () => void; readonly done: () => void },
 ): void {
+  let bytes = given;
   let written = 0;
+
+  function wait(): void {
+    if (bytes === given) bytes = new Uint8Array(given);
+    waits();
+  }
 
   function next(): void {
     if (written === bytes.length) return done();
     if (!disk.isSlow()) return writeNow();
-    waits();
+    wait();
     disk.writeInBackground(
       sink,
       (file, ended) => writeLater(file, bytes, written, (error, count) => ended(error ? 0 : count)),
@@ -111,7 +120,7 @@ export function writeAll(
     );
     if (code === undefined) return next();
     if (isFullDisk(code) && !sink.isHurried()) {
-      waits();
+      wait();
       setTimeout(next, fullDiskRetryMs);
       return;
     }

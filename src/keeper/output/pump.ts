@@ -99,7 +99,8 @@ function splice(pump: PumpState, job: Job): void {
 function copyMasked(pump: PumpState, job: Job, masker: Masker): void {
   let bytes = 0;
   codeOf(() => (bytes = readSync(pump.pipe, scratch)));
-  put(pump, job, masker.push(scratch.subarray(0, bytes)), () => advance(pump, job, bytes));
+  const safe = masker.pushWithoutCopy(scratch.subarray(0, bytes));
+  put(pump, job, safe, () => advance(pump, job, bytes));
 }
 
 function put(pump: PumpState, job: Job, bytes: Uint8Array, done: () => void): void {
