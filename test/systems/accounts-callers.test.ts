@@ -138,10 +138,10 @@ describe("with accounts", () => {
     [alice, "alice"],
     [root, "worker"],
   ] as const)("accepts the credential of a task of %j only from %s", async (who, user) => {
-    const { id } = await submit(who, job('echo "$BLANKET_SUBMITTER_TOKEN"; sleep 600'));
-    const token = await eventually(
-      "it prints",
-      async () => /^blanket_\S+/.exec(await logOf(id))?.[0],
+    // A log masks the whole token.
+    const { id } = await submit(who, job('echo "${BLANKET_SUBMITTER_TOKEN/_/-}"; sleep 600'));
+    const token = await eventually("it prints", async () =>
+      /^blanket-\S+/.exec(await logOf(id))?.[0].replace("-", "_"),
     );
     expect(await outputOf(await submit({ user, token }))).toBe(user);
     expect(await statusOf({ ...bob, token }, "GET /task/")).toBe(401);

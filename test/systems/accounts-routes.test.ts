@@ -73,12 +73,13 @@ async function submitWork() {
 
 async function findOutsiders() {
   const bob: Who = { user: "bob" };
-  const environment = { DEFAULT_COMMAND: 'echo "$BLANKET_SUBMITTER_TOKEN"; sleep 600' };
+  // A log masks the whole token.
+  const environment = { DEFAULT_COMMAND: 'echo "${BLANKET_SUBMITTER_TOKEN/_/-}"; sleep 600' };
   const id = await submit({ type: "bash_task", environment }, bob);
-  const credential = await eventually(
-    "the task prints its credential",
-    async () =>
-      /blanket_submitter_\S+/.exec((await lab.call(bob, `GET /task/${id}/log/raw`)).text)?.[0],
+  const credential = await eventually("the task prints its credential", async () =>
+    /blanket-submitter_\S+/
+      .exec((await lab.call(bob, `GET /task/${id}/log/raw`)).text)?.[0]
+      .replace("-", "_"),
   );
   const { token } = await lab.ask(admin, "POST /token/", {
     scope: "submit",

@@ -6,8 +6,8 @@ import { addressPasswords, isSecretName, masked } from "./mask.ts";
 /** A shorter value, such as `4096` or `validation_loss`, occurs in ordinary output. */
 const charactersMin = 16;
 
-/** Every attempt has these, and masking is slower than copying. They expire with the attempt. */
-const ofEveryAttempt = new Set(["BLANKET_TASK_TOKEN", "BLANKET_SUBMITTER_TOKEN"]);
+/** Every attempt has it, and masking is slower than copying. It only reports on that attempt. */
+const ofEveryAttempt = "BLANKET_TASK_TOKEN";
 
 /**
  * The values with secret-looking names and the passwords of URLs, if they cannot occur by chance.
@@ -16,7 +16,7 @@ const ofEveryAttempt = new Set(["BLANKET_TASK_TOKEN", "BLANKET_SUBMITTER_TOKEN"]
 export function hiddenValues(...environments: readonly Environment[]): readonly string[] {
   const found = environments
     .flatMap((environment) => Object.entries(environment))
-    .filter(([name, value]) => value.length >= charactersMin && !ofEveryAttempt.has(name))
+    .filter(([name, value]) => value.length >= charactersMin && name !== ofEveryAttempt)
     .flatMap(([name, value]) => candidates(name, value));
   return [...new Set(found)].filter(isUnlikely);
 }

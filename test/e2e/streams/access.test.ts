@@ -200,7 +200,7 @@ test("a caller with tighter limits does not get the credential of a running task
   const { task } = await high.submit({ type: "bash_task", environment });
   onTestFinished(async () => void (await pair.client.cancelTask(task.id)));
   await pair.entry.reaches(task.id, "RUNNING");
-  const print = 'echo "$BLANKET_SUBMITTER_TOKEN"';
+  const print = 'echo "${BLANKET_SUBMITTER_TOKEN:0:18}"';
   expect((await exec(task.id, print, high)).out).toMatch(/^blanket_submitter_/);
   expect((await exec(task.id, print, low)).out).toMatch(/^blanket_task_/);
 });

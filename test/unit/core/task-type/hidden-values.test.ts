@@ -17,6 +17,7 @@ test.each([
   ["REFRESH_TOKEN", "1//0gAb3dEf-hIjK_lMn0pQr"],
   ["HOOK_SECRET", "https://chat.example.com/services/T024/x7Gq9LmZ2pRw"],
   ["BLANKET_TOKEN", key],
+  ["BLANKET_SUBMITTER_TOKEN", key],
 ])("%s=%s is masked", (name, value) => {
   expect(hiddenValues({ [name]: value })).toEqual([value]);
 });
@@ -37,7 +38,6 @@ test.each([
   ["COMMIT", "0123456789abcdef0123"],
   ["DATABASE_URL", "postgres://postgres:postgres@db/shop"],
   ["BLANKET_TASK_TOKEN", key],
-  ["BLANKET_SUBMITTER_TOKEN", key],
 ])("%s=%s is not masked", (name, value) => {
   expect(hiddenValues({ [name]: value })).toEqual([]);
 });
