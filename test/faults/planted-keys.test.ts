@@ -177,6 +177,7 @@ test("a read token finds only the cron line's arguments, by any route or downloa
 });
 
 test("the pages show a read token no key", async () => {
+  await machine().ada.output("blanket web install");
   const page = await (await launchBrowser(machine(), machine())).newPage();
   // The browser runs as root, whom the node admits, so every request must carry the token.
   await page.setExtraHTTPHeaders({ authorization: `Bearer ${token}` });
