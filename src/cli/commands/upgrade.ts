@@ -2,6 +2,7 @@ import { isOlder } from "../../config/installed.ts";
 import { machineKey, shortName, thisMachine } from "../../config/machine.ts";
 import { buildName } from "../../core/membership/build.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { version } from "../../core/version.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { Command } from "../command.ts";
@@ -118,6 +119,10 @@ async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly P
   const nodes = await connect(flags).nodes();
   const { visits, unmanaged } = planUpgrade(nodes, here, flags.rollback === true);
   refuse(flags.rollback ? whyNoRollbackPlan(visits) : whyNoUpgradePlan(visits, nodes));
+  if (!flags.rollback && nodes.some((node) => node.version !== version))
+    say(
+      `Some defaults differ in ${version}. First read "Upgrading to ${version}" in docs/changelog.md.`,
+    );
   const rows: string[][] = [];
   for (const each of visits.filter(({ isAsleep }) => !isAsleep)) {
     const { name, build, installation } = each.node;
