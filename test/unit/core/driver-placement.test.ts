@@ -21,7 +21,7 @@ it.each([
 
 it.each([
   ["ssh", false, "all 100 jobs of ssh on a are in use"],
-  ["ssh", true, "cannot pass the secrets"],
+  ["ssh", true, "cannot pass the task's secrets"],
   ["container", true, "no live node accepts tasks (counting only nodes with the driver container)"],
 ])("explains a task for %s (secrets: %s) on a node without slots", (driver, hasSecrets, why) => {
   const jobs = { node: "a", driver: "ssh", tags: new Set<string>(), total: 100, free: 0 };
