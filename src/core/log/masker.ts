@@ -1,4 +1,5 @@
 import { joinChunks, joined } from "../bytes.ts";
+import { isSecretName } from "../task-type/mask.ts";
 
 /** Replaces secret values in a stream of bytes. The result does not depend on the chunking. */
 export interface Masker {
@@ -96,14 +97,36 @@ export function createMasker(values: readonly string[]): Masker {
 const lineCharactersMin = 8;
 
 /**
- * The strings to mask for a secret. Beside the value, they are what ordinary shell use prints: its
- * lines (`head`), its words joined by spaces (`echo $X`), and its quoted form (`set -x`).
+ * The strings to mask for a secret. Beside the value, they are what ordinary use prints: its lines
+ * (`head`), its words joined by spaces (`echo $X`), its quoted forms (`set -x`, JSON), and the keys
+ * in it if it is a JSON object.
  */
 export function formsToMask(value: string): readonly string[] {
   const lines = value.split("\n").map((line) => line.trim());
   const long = lines.filter((line) => line.length >= lineCharactersMin);
   const words = value.trim().replaceAll(/[ \t\n]+/g, " ");
-  return [value, words, ...long].flatMap((form) => [form, form.replaceAll("'", String.raw`'\''`)]);
+  const forms = [value, words, ...long].flatMap((form) => [
+    form,
+    form.replaceAll("'", String.raw`'\''`),
+    JSON.stringify(form).slice(1, -1),
+  ]);
+  return [...new Set([...forms, ...keysInJson(value).flatMap(formsToMask)])];
+}
+
+/** The long strings with secret-looking names, such as `private_key`, at any depth. */
+function keysInJson(text: string): readonly string[] {
+  if (!text.trimStart().startsWith("{")) return [];
+  const keys: string[] = [];
+  try {
+    JSON.parse(text, (name, value: unknown) => {
+      const isLong = typeof value === "string" && value.length >= lineCharactersMin;
+      if (isLong && isSecretName(name)) keys.push(value);
+      return value;
+    });
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  return keys;
 }
 
 /** Masks a complete string. */

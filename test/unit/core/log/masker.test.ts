@@ -123,3 +123,14 @@ test.each([
   expect(stdout + stderr).toContain("XYZZY");
   expect(maskText(stdout + stderr, formsToMask(value))).not.toContain("XYZZY");
 });
+
+test("a program that parses or quotes a secret does not reveal it", () => {
+  const keys = { client_secret: "oneXYZZY1", private_key: "twoXYZZY2\nthreeXYZZY3" };
+  const account = JSON.stringify({ type: "service_account", web: keys }, null, 2);
+  const printed = `service_account ${Object.values(keys).join(" ")} ${JSON.stringify(keys)}`;
+  const shown = maskText(printed, formsToMask(account));
+  expect(shown).toContain("service_account");
+  expect(shown).not.toContain("XYZZY");
+  const password = String.raw`a"b\XYZZY`;
+  expect(maskText(JSON.stringify(password), formsToMask(password))).toBe('"***"');
+});
