@@ -167,7 +167,7 @@ function whyRefused(policy: LocalPolicy, request: FastifyRequest): string {
   const { nodeUser } = policy;
   return [
     `this node belongs to ${nodeUser}, so user ${name} needs an access token.`,
-    `Ask ${nodeUser} to run \`blanket token create --scope submit --user ${name}\`, and ${pass}.`,
+    `Ask ${nodeUser} to run \`blanket token create --scope submit --user ${name}\`, which lets you run commands as the node's user, and ${pass}.`,
     "For a node of your own, run `blanket node --http 127.0.0.1:8783 --listen 127.0.0.1:0`, and set BLANKET_URL to the address that it prints.",
   ].join(" ");
 }
