@@ -21,3 +21,13 @@ export function slug(text: string): string {
   const plain = text.replaceAll(/[^\w.]+/g, "-").slice(0, 40);
   return plain.replaceAll(/^[-.]+|[-.]+$/g, "") || "job";
 }
+
+/**
+ * An imported job's title is a comment, which may be an earlier form of its command. So it ends
+ * before its first option, and before a word such as `user:password@host`.
+ */
+export function titleWithoutArguments(title: string): string | undefined {
+  const words = title.split(" ");
+  const end = words.findIndex((word) => /^-+\w|[:@=]\S/.test(word));
+  return words.slice(0, end < 0 ? undefined : end).join(" ") || undefined;
+}

@@ -19,6 +19,9 @@ import { accountIn, isOwnerRecipient } from "../../core/notify/recipients.ts";
 import type { SeriesFacts } from "../../core/notify/series.ts";
 import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { titleWithoutArguments } from "../../core/schedule/imported-name.ts";
+import { importedCommand } from "../../core/schedule/imported.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -130,8 +133,8 @@ function fullMessage(
   const name = (spec.named ?? spec.schedule)?.name ?? "";
   const schedule = named.get("schedule", name);
   // A person may have taken the name since this run, and their title is private.
-  const scheduleTitle =
-    schedule?.account === accountIn(record) ? schedule?.definition.title : undefined;
+  const isOwn = schedule !== undefined && schedule.account === accountIn(record);
+  const scheduleTitle = isOwn ? titleOf(schedule.definition) : undefined;
   const shownName = subject.name(name);
   if (missed !== undefined) {
     const ticks = { ...missed, reason: mask.text(missed.reason) };
@@ -159,6 +162,10 @@ function fullMessage(
     attemptDurationMs(record, ports.clock.now()),
     { failures: verdict?.failures, scheduleTitle, program },
   );
+}
+
+function titleOf({ title, task }: Schedule["definition"]): string | undefined {
+  return title && importedCommand(task) !== undefined ? titleWithoutArguments(title) : title;
 }
 
 /** The message is sent even if its causes cannot be read, and then says so. */

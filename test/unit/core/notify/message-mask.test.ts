@@ -5,7 +5,10 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { createMessageMask } from "../../../../src/core/notify/message-mask.ts";
-import { nameWithoutArguments } from "../../../../src/core/schedule/imported-name.ts";
+import {
+  nameWithoutArguments,
+  titleWithoutArguments,
+} from "../../../../src/core/schedule/imported-name.ts";
 import {
   callsIn,
   expandedCalls,
@@ -110,4 +113,13 @@ test("an argument is masked whatever follows it, and any text can be read", () =
     }),
     { seed: 1, numRuns: 300 },
   );
+});
+
+test.each([
+  ["$HOME/bin/dump -ubackup -pHunter2pw test", "$HOME/bin/dump"],
+  ["was: curl https://ada:Hunter2pw@example.org", "was: curl"],
+  ["--password Hunter2pw", undefined],
+  ["Backup: sync /srv/photos - twice a day", "Backup: sync /srv/photos - twice a day"],
+])("the crontab comment %j is %j in a message", (title, shown) => {
+  expect(titleWithoutArguments(title)).toBe(shown);
 });
