@@ -66,9 +66,13 @@ export async function inDirectory<T>(act: (directory: string) => Promise<T>): Pr
 }
 
 /** Starts a node, lets `act` measure it, and stops it. */
-export async function withNode<T>(slots: number, act: (node: BenchNode) => Promise<T>): Promise<T> {
+export async function withNode<T>(
+  slots: number,
+  act: (node: BenchNode) => Promise<T>,
+  checkout?: string,
+): Promise<T> {
   return inDirectory(async (directory) => {
-    const node = await startNode(directory, slots);
+    const node = await startNode(directory, slots, ownSettings, checkout);
     try {
       return await act(node);
     } finally {

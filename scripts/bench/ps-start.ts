@@ -1,4 +1,4 @@
-import { launcher, noopType, withNode } from "./bench-node.ts";
+import { launcher, launcherOf, noopType, withNode, type LiveNode } from "./bench-node.ts";
 import { run, timed } from "./command.ts";
 import type { Budget, Figure, Row } from "./figure.ts";
 import { median } from "./statistics.ts";
@@ -27,11 +27,10 @@ export function plainEnvironment(url: string): NodeJS.ProcessEnv {
 export const psStart: Figure = {
   id: "ps",
   title: "CLI run time, on a node with 20 tasks",
-  measure: ({ quick }) =>
+  measure: ({ quick, against }) =>
     withNode(2, async (node) => {
-      await submitMany(node, 20, 2);
-      await untilSucceeded(node, 20);
-      const env = plainEnvironment(node.url);
+      const env = await fill(node);
+      if (against !== undefined) return compare(env, against, quick ? 5 : 200);
       const rows: Row[] = [];
       for (const { line, budget } of commands) {
         const times: number[] = [];
@@ -56,3 +55,30 @@ export const psStart: Figure = {
       return rows;
     }),
 };
+
+/** Gives the node its 20 tasks, and returns the environment of a CLI that calls it. */
+async function fill(node: LiveNode): Promise<NodeJS.ProcessEnv> {
+  await submitMany(node, 20, 2);
+  await untilSucceeded(node, 20);
+  return plainEnvironment(node.url);
+}
+
+/** Alternates between the `ps` of two builds, each with its own node. */
+function compare(
+  env: NodeJS.ProcessEnv,
+  checkout: string,
+  rounds: number,
+): Promise<readonly Row[]> {
+  const measure = async (node: LiveNode): Promise<readonly Row[]> => {
+    const otherEnv = await fill(node);
+    const ratios: number[] = [];
+    for (let round = -warmUpRounds; round < rounds; round += 1) {
+      const ownMs = await timed(() => run(launcher, ["ps"], { env }));
+      const otherMs = await timed(() => run(launcherOf(checkout), ["ps"], { env: otherEnv }));
+      if (round >= 0) ratios.push(ownMs / otherMs);
+    }
+    const what = "blanket ps, this build / other build";
+    return [{ what, value: median(ratios), unit: "×", budget: { atMost: 1.03 } }];
+  };
+  return withNode(2, measure, checkout);
+}
