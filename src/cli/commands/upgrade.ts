@@ -112,6 +112,11 @@ export class Upgrade extends Command {
   }
 }
 
+function pointToChangelog(nodes: readonly NodeView[]): void {
+  if (nodes.every((node) => node.version === version)) return;
+  say(`First read "Upgrading to ${version}" in docs/changelog.md.`);
+}
+
 /** @throws INSTALL_FAILED if there is nothing to do, COMMAND_INVALID if the user declines */
 async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly Planned[]> {
   const machine = thisMachine();
@@ -119,10 +124,7 @@ async function agreeOnPlan(archives: Archives, flags: Flags): Promise<readonly P
   const nodes = await connect(flags).nodes();
   const { visits, unmanaged } = planUpgrade(nodes, here, flags.rollback === true);
   refuse(flags.rollback ? whyNoRollbackPlan(visits) : whyNoUpgradePlan(visits, nodes));
-  if (!flags.rollback && nodes.some((node) => node.version !== version))
-    say(
-      `Some defaults differ in ${version}. First read "Upgrading to ${version}" in docs/changelog.md.`,
-    );
+  if (!flags.rollback) pointToChangelog(nodes);
   const rows: string[][] = [];
   for (const each of visits.filter(({ isAsleep }) => !isAsleep)) {
     const { name, build, installation } = each.node;
