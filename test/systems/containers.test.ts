@@ -204,6 +204,31 @@ describe("podman", () => {
       expect(await own.run(hog, more)).toMatchObject({ state: "ERROR", cause: "out-of-memory" });
     });
 
+    it("ends at once if a child is killed for memory", { tags: ["smoke"] }, async () => {
+      // As in a pool of workers, the parent waits for a result that its child never sends.
+      const pool = "mkfifo results; exec 4<>results; (tail /dev/zero && echo >&4) & read -r x <&4";
+      const more = { resources: { memory: "40MB" }, timeout: 600 };
+      const commands = ["tail /dev/zero; sleep 600", pool];
+      for (const task of await Promise.all(commands.map((command) => own.run(command, more)))) {
+        expect(task).toMatchObject({ state: "ERROR", cause: "out-of-memory" });
+        expect(task.reason).toBe("Killed: out of memory (limit 40 MB).");
+        await expectNothingOf(task.id);
+      }
+    });
+
+    it("names a kill for memory if the task is stopped later", async () => {
+      const more = { type: "hasty", resources: { memory: "40MB" }, oomPolicy: "continue" };
+      const hang = "trap '' TERM; tail /dev/zero; : >ready; sleep 600";
+      const [cancelled, timedOut] = await Promise.all([
+        own.start(hang, more),
+        own.start(hang, { ...more, timeout: 10 }),
+      ]);
+      await own.node.request("PUT", `/task/${cancelled}/cancel`);
+      const reason = expect.stringContaining("1 process was killed for lack of memory");
+      expect(await own.ended(cancelled)).toMatchObject({ state: "STOPPED", reason });
+      expect(await own.ended(timedOut)).toMatchObject({ state: "TIMEDOUT", reason });
+    });
+
     it("finds a local image by its short name", async () => {
       expect(await own.run("true", { image: "tiny:1" })).toMatchObject({ state: "SUCCESS" });
     });

@@ -239,8 +239,8 @@ function userFlags({ host, options, account }: Container): readonly string[] {
   return [...flags, "--security-opt=no-new-privileges", "--cap-drop=all"];
 }
 
-function limitFlags({ memoryBytes, milliCpus, pids, oomPolicy }: RunLimits): readonly string[] {
-  const scriptPids = oomPolicy === "continue" ? 1 + oomWatchPids : 1;
+function limitFlags({ memoryBytes, milliCpus, pids }: RunLimits): readonly string[] {
+  const scriptPids = memoryBytes === undefined ? 1 : 1 + oomWatchPids;
   return [
     ...(memoryBytes === undefined
       ? []

@@ -128,22 +128,34 @@ exit $status`;
 export const oomWatchPids = 2;
 
 /**
- * The keeper cannot see the container's cgroup, so a loop inside tells the user of each kill. It
- * runs only in a cgroup with the task's limit, and outlasts a signal that reaches its `sleep`.
+ * The keeper cannot see the container's cgroup, and the kernel kills only the largest process. So a
+ * loop inside applies the OOM policy. It reports each kill at once, in case the container is torn
+ * down before its script ends.
+ *
+ * It runs only if the container has its own pids and its own cgroup, and outlasts a signal that
+ * reaches its `sleep`. Some images have a `sleep` that takes only whole seconds.
  */
 function oomWatchLines({ oomPolicy, memoryBytes }: RunLimits): string {
-  if (oomPolicy !== "continue" || memoryBytes === undefined) return "";
+  if (memoryBytes === undefined) return "";
   const notice = quoteWord(oomNotice("out-of-memory", memoryBytes, "a process"));
-  return `(
-  cd /sys/fs/cgroup && events=memory.events && read -r limit <memory.max ||
-    { events=memory/memory.oom_control; read -r limit <memory/memory.limit_in_bytes; }
-  seen=0
-  while [ "$limit" -le ${memoryBytes} ] && { sleep 1 || [ $? -gt 128 ]; }; do
-    while read -r key count; do
-      [ "$key" = oom_kill ] && [ "$count" != "$seen" ] && seen=$count && printf '\\n%s\\n' ${notice}
-    done <$events
-  done >&3
-) &`;
+  const onKill = oomPolicy === "continue" ? `printf '\\n%s\\n' ${notice}` : "kill -KILL -1";
+  return `read -r line </sys/fs/cgroup/pids.current || read -r line </sys/fs/cgroup/pids/pids.current
+[ "$$ $line" != "1 1" ] || {
+  (
+    cd /sys/fs/cgroup
+    events=memory.events
+    [ -e $events ] || events=memory/memory.oom_control
+    seen=0
+    while sleep 0.2 || [ $? -gt 128 ] || sleep 1; do
+      while read -r key count; do
+        [ "$key" = oom_kill ] && [ "$count" != "$seen" ] || continue
+        seen=$count
+        echo "$events $key $count" >>${reportPath}
+        ${onKill}
+      done <$events
+    done >&3
+  ) &
+}`;
 }
 
 function accountLines(user: string | undefined): string {

@@ -48,7 +48,7 @@ export function outcomeOf(client: RunEnd, evidence: Evidence): RunEnd {
   const breach = how.breach ?? refusal?.cause ?? client.breach;
   return withReasons({ ...how, at, ...(breach && { breach }), ...usageOf(client, report) }, [
     reason,
-    survival(evidence),
+    how.breach === undefined ? killsReason(evidence) : undefined,
     refusal?.text,
     unenforced(evidence),
     client.reason,
@@ -69,7 +69,7 @@ function commandEnd(
     ...(isKilled && { isKilled }),
   };
   if (cause !== "exited") return { how: client };
-  if (oomKillsOf(evidence) > 0 && survival(evidence) === undefined) {
+  if (oomKillsOf(evidence) > 0 && !wentOn(evidence)) {
     const unlimited = { cause: "node-out-of-memory", text: "Killed: out of memory." } as const;
     const kill = memoryBytes === undefined ? unlimited : outOfMemory(memoryBytes);
     return { how: { cause, signal: "SIGKILL", breach: kill.cause }, reason: kill.text };
@@ -88,12 +88,16 @@ function oomKillsOf({ report, hasOomFile }: Evidence): number {
   return hasOwnCgroup(report) ? Math.max(Number(hasOomFile), figure(report, "oomKills") ?? 0) : 0;
 }
 
-/** The reason if the command went on after kills for lack of memory. */
-function survival(evidence: Evidence): string | undefined {
+/** Whether the OOM policy lets the command's own exit status count after a kill. */
+function wentOn({ report, limits }: Evidence): boolean {
+  const own = report.get("exit") ?? killedExitCode;
+  return limits.oomPolicy === "continue" && own !== killedExitCode;
+}
+
+/** Names the kills that did not end the task. They may be why it hung until it was stopped. */
+function killsReason(evidence: Evidence): string | undefined {
   const kills = oomKillsOf(evidence);
-  const own = evidence.report.get("exit") ?? killedExitCode;
-  const wentOn = evidence.limits.oomPolicy === "continue" && own !== killedExitCode;
-  return wentOn && kills > 0 ? survivedKills(kills) : undefined;
+  return kills > 0 ? survivedKills(kills) : undefined;
 }
 
 /** The report's keys for each figure: that of cgroup v2, then that of v1. */

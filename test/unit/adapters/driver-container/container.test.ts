@@ -111,6 +111,14 @@ describe("the outcome", () => {
     expect(killed.breach).toMatch(/out-of-memory$/);
   });
 
+  it.each(["timedout", "stopped"] as const)("names a kill for memory before it is %s", (cause) => {
+    const end = conclude({ cause, isKilled: true }, ...v2, "memory.events oom_kill 2");
+    expect(end).toMatchObject({
+      cause,
+      reason: expect.stringContaining("2 processes were killed"),
+    });
+  });
+
   it("has the CPU time without memory.peak, as before Linux 5.19", () => {
     const { usage } = conclude({ exitCode: 0 }, ...v2, "exit 0", "cpu.stat usage_usec 7000");
     expect(usage).toEqual({ cpuMs: 7, memoryBytesPeak: 0 });
