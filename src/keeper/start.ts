@@ -58,9 +58,9 @@ function spawn(state: KeeperState, line: StartLine, run: Run): void {
   const { argv, environment, directory, user, io } = line;
   const secrets = secretsOf(line);
   run.secrets = [...secrets, ...(line.hidden ?? [])].flatMap(formsToMask);
-  if ((secrets.length > 0 || io) && !outputs.canMask) {
+  if ((secrets.length > 0 || hasKeys(line) || io) && !outputs.canMask) {
     const what = io ? "open a stream to the command" : "mask secrets in the output";
-    const reason = `Cannot ${what}, because the keeper could not load koffi.`;
+    const reason = `Cannot ${what}, because the keeper could not load koffi; run \`blanket doctor\`.`;
     return settle(state, run, { kind: "unstartable", exitCode: notRunnable, reason });
   }
   run.started = line;
@@ -106,6 +106,11 @@ function confine({ limiter, journal }: KeeperState, run: Run): readonly string[]
 
 function secretsOf({ environment, masked = [] }: StartLine): readonly string[] {
   return masked.flatMap((name) => (Object.hasOwn(environment, name) && environment[name]) || []);
+}
+
+/** The submitter's token does not count, because it works only for the task's own Unix user. */
+function hasKeys({ environment, hidden = [] }: StartLine): boolean {
+  return hidden.some((value) => value !== environment["BLANKET_SUBMITTER_TOKEN"]);
 }
 
 /** Ensures that the attempt never starts. */

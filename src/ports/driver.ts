@@ -69,8 +69,8 @@ export interface JournaledAttempt {
   recordedStart(): Promise<number | undefined>;
   /** A secret's current value, for a driver that masks output in the daemon. */
   secret?(name: string): string | undefined;
-  /** The request's `hidden`, for such a driver. */
-  hidden?(): Promise<readonly string[]>;
+  /** The request's `hidden`, for such a driver. Undefined if the values are no longer known. */
+  hidden?(): Promise<readonly string[] | undefined>;
 }
 
 /**

@@ -24,6 +24,8 @@ export interface Attempt {
   readonly directory: string;
   readonly logs: Logs;
   readonly hasSecrets: boolean;
+  /** False if the values to mask are no longer known. */
+  readonly canMask: boolean;
   /** The functions that cancel the timers that are set. */
   readonly timers: Map<Timer, () => void>;
   /** Present until it is sent, which happens once. From then on, the command may be running. */

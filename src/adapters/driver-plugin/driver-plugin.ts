@@ -154,10 +154,10 @@ async function recover(
   const { id, attempt: number, journal } = journaled;
   const key = pluginKey(id, number, journal);
   const recordedStart = await journaled.recordedStart();
-  const hidden = (await journaled.hidden?.()) ?? [];
+  const hidden = journaled.hidden === undefined ? [] : await journaled.hidden();
   const known = state.byPluginKey.get(key);
   if (known !== undefined) return factsOf(state, known);
-  const secrets = state.notes.recall(key, journaled, hidden);
+  const secrets = hidden && state.notes.recall(key, journaled, hidden);
   const attempt = newAttempt({ key, id, attempt: number, journal, directory }, secrets);
   track(state, attempt);
   if (recordedStart !== undefined) setStart(state, attempt, recordedStart);
@@ -182,5 +182,6 @@ function newAttempt(
   const job = { id: "", status: "" };
   const logs = openLogs(identity.directory, secrets);
   const hasSecrets = secrets?.length !== 0;
-  return { ...identity, logs, hasSecrets, timers: new Map(), job, jobReported: job };
+  const canMask = secrets !== undefined;
+  return { ...identity, logs, hasSecrets, canMask, timers: new Map(), job, jobReported: job };
 }

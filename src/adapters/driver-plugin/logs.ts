@@ -64,7 +64,9 @@ function openLog(file: LogFile, secrets: SecretValues, report: (text: string) =>
     next: () => next,
     write(offset, data) {
       if (secrets === undefined) {
-        return report("later output was discarded, because a secret changed and cannot be masked");
+        return report(
+          "later output was discarded, because the values to mask in it are no longer known",
+        );
       }
       if (offset > next) {
         report(`the plug-in skipped ${offset - next} bytes of output`);

@@ -1,5 +1,6 @@
 import type { JobStatus } from "../../core/driver/job.ts";
 import { attemptKey, type RunEnd } from "../../core/store/journal.ts";
+import { masked } from "../../core/task-type/mask.ts";
 import type { Report } from "../../plugins/driver-messages.ts";
 import type { Session } from "../../plugins/session.ts";
 import { printable } from "../../plugins/stderr.ts";
@@ -67,7 +68,8 @@ export function takeReport(state: State, report: Report): void {
   if (attempt === undefined || attempt.end !== undefined) return;
   // A report that precedes `inquire` may skip output, and is repeated afterwards.
   if (state.session === undefined || attempt.heardFrom !== state.session) return;
-  const clean = (text = ""): string => printable(state.notes.mask(text));
+  const clean = (text = ""): string =>
+    attempt.canMask || text === "" ? printable(state.notes.mask(text)) : masked;
   switch (report.kind) {
     case "started":
       return reportStart(state, attempt, report.at);

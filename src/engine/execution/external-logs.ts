@@ -1,5 +1,6 @@
 // The output of an external worker arrives in chunks, which can split a value that must be masked.
 
+import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { createMasker, formsToMask, type Masker } from "../../core/log/masker.ts";
 import type { LogStream } from "../../core/task/results.ts";
@@ -30,8 +31,13 @@ export function createExternalLogs(deps: {
   }
 
   return {
-    append(id, attempt, stream, bytes) {
-      const masker = maskerOf(runOf(id, attempt), stream);
+    async append(id, attempt, stream, bytes) {
+      const run = runOf(id, attempt);
+      if (run?.launched && run.hidden === undefined) {
+        const message = `the values to mask in the output of ${id} are not known yet; try again.`;
+        throw new BlanketError("NODE_SYNCING", message, { id });
+      }
+      const masker = maskerOf(run, stream);
       return files.appendLog(id, stream, masker?.push(bytes) ?? bytes, attempt);
     },
     async end(id, attempt) {

@@ -1,8 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
 import { maskText } from "../../core/log/masker.ts";
-import type { TaskRecord } from "../../core/record/record.ts";
 import type { JournalStarting } from "../../core/store/journal.ts";
 import { hiddenValues } from "../../core/task-type/hidden-values.ts";
+import { masked } from "../../core/task-type/mask.ts";
 import { recordedVariables } from "../../core/task-type/run-variables.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import type { Secrets } from "../access/secrets.ts";
@@ -15,32 +15,43 @@ export function withHidden<Request extends RunRequest>(request: Request): Reques
   return hidden.length === 0 ? request : { ...request, hidden };
 }
 
-/** Replaces the secrets and the hidden values of a task in text that it has reported. */
+/**
+ * Replaces the secrets and the hidden values of a task in text that it has reported, or the whole
+ * text if those values are not known.
+ */
 export function maskReported(
   { replica, secrets }: { readonly replica: Replica; readonly secrets: Secrets },
-  runs: Iterable<Pick<RunRequest, "id" | "hidden">>,
+  runs: Iterable<Pick<RunRequest, "id" | "hidden"> & { readonly launched: boolean }>,
   id: TaskId,
   text: string,
 ): string {
   const spec = replica.live(id)?.working.decided.spec ?? { type: "", files: [] };
-  const hidden = [...runs].flatMap((run) => (run.id === id && run.hidden) || []);
+  const launched = [...runs].filter((run) => run.id === id && run.launched);
+  if (text !== "" && launched.some((run) => run.hidden === undefined)) return masked;
+  const hidden = launched.flatMap((run) => run.hidden ?? []);
   return maskText(secrets.mask(spec, text), hidden);
 }
 
 /**
- * The hidden values of an attempt that an earlier daemon started, which stored none of them. Those
- * of an attached client are known only to the keeper. Never rejects.
+ * The hidden values of an attempt that an earlier daemon started, which stored none of them.
+ * Undefined if they cannot all be found: then nothing that the attempt reports may be shown. Never
+ * rejects.
  */
 export async function recallHidden(
-  deps: UnsealDeps,
-  record: TaskRecord | undefined,
+  deps: UnsealDeps & { readonly replica: Replica },
+  id: TaskId,
   { typeEnvironment }: JournalStarting,
-): Promise<readonly string[]> {
-  const ofNode = [deps.options.baseEnvironment, typeEnvironment];
-  if (record === undefined) return hiddenValues(...ofNode);
-  const sealed = await unsealEnvironment(deps, record).catch((error: unknown) => {
-    deps.ports.log.warn("could not read a sealed environment", { task: record.id, error });
-    return {};
-  });
-  return hiddenValues(...ofNode, sealed, recordedVariables(record.decided.spec));
+): Promise<readonly string[] | undefined> {
+  try {
+    const record = deps.replica.live(id)?.working ?? (await deps.replica.fetch(id));
+    // Only the keeper knows the variables of an attached client.
+    if (record === undefined || record.decided.spec.here) return undefined;
+    const sealed = await unsealEnvironment(deps, record);
+    const ofNode = [deps.options.baseEnvironment, typeEnvironment];
+    return hiddenValues(...ofNode, sealed, recordedVariables(record.decided.spec));
+  } catch (error) {
+    const message = "could not read the variables of a running task, so its reports are withheld";
+    deps.ports.log.warn(message, { task: id, error });
+    return undefined;
+  }
 }

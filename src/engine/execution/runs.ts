@@ -60,7 +60,7 @@ export interface Run {
   startedAt?: number;
   /** The variables that the client of an interactive task gave. They are never stored. */
   clientEnvironment?: RunRequest["environment"];
-  /** The values that are masked in whatever it reports. They are never stored. */
+  /** The values that are masked in whatever it reports. Absent while they are not known. */
   hidden?: readonly string[];
 }
 
@@ -146,8 +146,9 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
     launch: (claim, directory) => void launch(state, claim, directory),
     adopt(run, seen) {
       add(state, run);
-      const record = deps.replica.live(run.id)?.working;
-      void recallHidden(deps, record, run.journal).then((hidden) => (run.hidden = hidden));
+      void recallHidden(deps, run.id, run.journal).then(
+        (hidden) => hidden && (run.hidden = hidden),
+      );
       if (seen !== undefined) started(state, run.id, run.attempt, seen.pid, seen.startedAt);
     },
     started: (id, attempt, pid, at) => started(state, id, attempt, pid, at),

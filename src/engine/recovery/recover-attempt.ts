@@ -149,7 +149,7 @@ export async function factsOf(
     journal,
     recordedStart,
     secret: (name) => own?.[name] ?? secrets.valueOf(name),
-    hidden: async () => recallHidden(deps, await replica.fetch(id), journal),
+    hidden: () => recallHidden(deps, id, journal),
   });
 }
 

@@ -310,3 +310,9 @@ describe.each([{}, masks])("on a full disk, with %j", (more) => {
     expect(reason).toContain("ENOSPC");
   });
 });
+
+it("a keeper that cannot mask refuses a command with a hidden value", async () => {
+  await open({ spawner: "fork" });
+  launch("hidden", 'echo "$KEY"', { hidden: [secret] });
+  expect(await daemon.endOf("hidden")).toMatchObject({ cause: "unstartable" });
+});

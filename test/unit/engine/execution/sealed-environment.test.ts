@@ -91,6 +91,18 @@ describe("the command", () => {
     expect(await cluster.keys()).toHaveLength(2);
   });
 
+  it("has its notes withheld after a restart if they can no longer be read", async () => {
+    const cluster = await start(["rabbit"]);
+    cluster.script["long"] = { runMs: 3_600_000 };
+    const { id } = await cluster.job("long", sealed);
+    await cluster.started("long");
+    const [key = ""] = await cluster.keys();
+    await cluster.at((control) => control.removeSecret(key));
+    await cluster.restartAll();
+    await cluster.at((control) => control.progress(id, 50, `using ${password}`));
+    expect(await cluster.at((control) => control.find(id))).toMatchObject({ progressNote: "***" });
+  });
+
   it("cannot lose one by an edit, but can get another value", async () => {
     const cluster = await start(["rabbit"]);
     const { id } = await cluster.job("late", { ...sealed, ...paused });
