@@ -27,6 +27,7 @@ needsNamespaces();
 const crontab = String.raw`PATH=/usr/bin:/bin
 GREETING = "good  morning"
 LITERAL=$HOME/bin
+COUNT=3000
 MAILTO=ops@example.org
 @reboot [ "$PWD" = "$HOME" ] && echo "$0 $SHELL $LOGNAME $PATH $GREETING $LITERAL 5\%" > seen/variables
 @reboot cat > seen/input%it's%%$HOME \% done
@@ -34,7 +35,7 @@ MAILTO=ops@example.org
 @reboot ./start.sh
 @reboot (sh -c "sleep 4; echo alive > seen/subshell" >/dev/null 2>&1 &)
 @reboot echo careful >&2
-@reboot seq 3000; exit 3
+@reboot seq $COUNT; exit 3
 MAILTO=""
 @reboot (sleep 3; echo late && echo alive > seen/writer) &
 @reboot echo unheard | tee seen/unmailed

@@ -67,7 +67,7 @@ test("her file runs, and only she gets the mail about its failure", async () => 
   expect(mail.to).toEqual(["ada@lab.test"]);
   expect(mail.text).toMatch(/^Subject: .*ada.*failed/m);
   expect(mail.text).toMatch(/report.*code 7/);
-  expect(mail.text).toContain("canary-typo: No such file");
+  expect(mail.text).toContain("cat: ***: No such file");
 });
 
 test("her colleague can read neither the file nor the logs", async () => {

@@ -22,7 +22,7 @@ export interface MessageMask {
   log(log: string): string;
 }
 
-/** A shorter argument, such as `root` or `-v`, occurs in other text by chance. */
+/** A shorter argument, such as `root` or `-v`, occurs inside other words by chance. */
 const argumentCharactersMin = 6;
 
 /** Masking one character would garble the text, and hide nothing. */
@@ -34,6 +34,10 @@ function isLong({ length }: string): boolean {
   return length >= argumentCharactersMin;
 }
 
+function isShort(value: string): boolean {
+  return isMaskable(value) && !isLong(value);
+}
+
 /** `env` prints the command of `blanket run`. */
 const commandSetting = "DEFAULT_COMMAND=";
 const chunk = /[^\s'"`]+/g;
@@ -41,40 +45,35 @@ const atom = /[\p{L}\p{N}_.-]+/gu;
 
 export function createMessageMask({ calls, variables, sealed, secrets }: Sensitive): MessageMask {
   const programs = new Set(calls.flatMap(({ program }) => program ?? []));
-  const pieces = calls.map((call) => ({ call, all: new Set(call.words.flatMap(piecesOf)) }));
   // A message names the program anyway.
   const isInProgram = (piece: string) => [...programs].some((program) => program.includes(piece));
+  const pieces = calls.flatMap((call) =>
+    call.words.flatMap(piecesOf).filter((piece) => !isProse(call, piece) && !isInProgram(piece)),
+  );
   const everywhere = [
     ...[...hiddenValues(variables), ...hiddenValues(sealed), ...secrets].flatMap(formsToMask),
     ...Object.values(sealed).filter(isLong).flatMap(formsToMask),
-    ...pieces.flatMap(({ call, all }) =>
-      [...all].filter((piece) => isLong(piece) && !isProse(call, piece) && !isInProgram(piece)),
-    ),
+    ...new Set(pieces.filter(isLong)),
   ].filter(isMaskable);
-  const shortSealed = new Set(Object.values(sealed));
+  const maskShortSealed = createWordMask(Object.values(sealed).filter(isShort));
+  const maskShortArguments = createWordMask(pieces.filter(isShort));
 
   function text(given: string): string {
     const present = everywhere.filter((value) => given.includes(value));
-    return maskWords(maskText(given, present), (word) => shortSealed.has(word));
+    return maskShortSealed(maskText(given, present));
   }
 
-  /** A line that names a program may repeat its call, so its short arguments go too. */
   function maskLine(line: string): string {
     if (line.startsWith(commandSetting)) return commandSetting + masked;
     const [trace, traced = ""] = /^\++ (?:\S*\/)?(\S+)/.exec(line) ?? [];
     if (trace !== undefined && programs.has(traced))
       return trace === line ? line : `${trace} ${masked}`;
-    const named = new Set(line.match(atom));
-    const quoted = pieces.filter(
-      ({ call }) => trace !== undefined || named.has(call.program ?? ""),
-    );
-    const isArgument = (word: string) =>
-      !programs.has(word) && quoted.some(({ all }) => all.has(word));
-    return maskWords(line, isArgument).replace(
+    const shown = line.replace(
       // As `env` prints it. The variable may be the node's, or come from a file that the job read.
       /^((?:\++ )?(?:export |declare -x )?(\w+)=)(.+)/,
       (_line, start: string, name: string, value: string) => start + maskValue(name, value),
     );
+    return maskShortArguments(shown);
   }
 
   return {
@@ -91,9 +90,15 @@ export function createMessageMask({ calls, variables, sealed, secrets }: Sensiti
   };
 }
 
-function maskWords(text: string, isHidden: (word: string) => boolean): string {
-  const shown = (word: string) => (isMaskable(word) && isHidden(word) ? masked : word);
-  return text.replaceAll(chunk, shown).replaceAll(atom, shown);
+/** Masks each word, unless it is a part of a longer run of letters, or of digits. */
+function createWordMask(words: readonly string[]): (text: string) => string {
+  if (words.length === 0) return (text) => text;
+  const patterns = [...new Set(words)]
+    .toSorted((a, b) => b.length - a.length)
+    .map((word) => word.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`));
+  const edge = String.raw`(?!(?<=\p{L})\p{L}|(?<=\p{N})\p{N})`;
+  const found = new RegExp(`${edge}(?:${patterns.join("|")})${edge}`, "gu");
+  return (text) => text.replaceAll(found, masked);
 }
 
 /** Its plain words are the job's own explanation, such as `echo "backup failed" >&2`. */

@@ -5,6 +5,7 @@ import type { TaskRecord } from "../record/record.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import type { SkippedTicks } from "../schedule/schedule.ts";
 import type { NotifyEvent } from "../spec/notify-rule.ts";
+import { masked } from "../task-type/mask.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import { statedReason } from "../task/state.ts";
 import type { TaskView } from "../task/task-view.ts";
@@ -121,8 +122,12 @@ export function taskMessage(
 export function withLink(message: Message, webUrl = ""): Message {
   if (webUrl === "") return message;
   const { task, schedule } = message;
-  const fallback = schedule ? `schedules/${encodeURIComponent(schedule)}` : "";
-  return { ...message, url: `${webUrl}/ui/${task ? `tasks/${task}` : fallback}` };
+  return { ...message, url: `${webUrl}/ui/${task ? `tasks/${task}` : pageOf(schedule)}` };
+}
+
+function pageOf(schedule: Message["schedule"]): string {
+  if (!schedule) return "";
+  return schedule.includes(masked) ? "schedules" : `schedules/${encodeURIComponent(schedule)}`;
 }
 
 /**

@@ -102,6 +102,18 @@ export async function unsealEnvironment(
 }
 
 /** @throws NODE_AWAY, FILES_GONE, SECRET_MISSING */
+export async function unsealAll(
+  deps: UnsealDeps,
+  record: TaskRecord,
+  uploads: readonly FileReference[],
+): Promise<readonly { readonly upload: FileReference; readonly variables: Environment }[]> {
+  const opened = [];
+  for (const upload of uploads)
+    opened.push({ upload, variables: await unseal(deps, record, upload) });
+  return opened;
+}
+
+/** @throws NODE_AWAY, FILES_GONE, SECRET_MISSING */
 export async function unseal(
   deps: UnsealDeps,
   record: TaskRecord,

@@ -6,7 +6,7 @@ import type { Environment } from "../../core/task-type/environment.ts";
 import { acceptsVariable } from "../../core/task-type/run-variables.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import type { Replica } from "../replica/replica.ts";
-import { notUnsealed, unseal, type UnsealDeps } from "./caller-environment.ts";
+import { notUnsealed, unsealAll, type UnsealDeps } from "./caller-environment.ts";
 import type { ReadyPlan } from "./run-plan.ts";
 import type { Prepared, StartHook, StartingAttempt } from "./start-hooks.ts";
 
@@ -35,14 +35,11 @@ export function createSecretsHook(deps: TaskSecretsDeps): StartHook {
  * @throws NODE_AWAY, FILES_GONE, SECRET_MISSING
  */
 export async function openSecrets(deps: TaskSecretsDeps, record: TaskRecord): Promise<Environment> {
-  const values: Record<string, string> = {};
-  for (const upload of secretUploadsOf(record.decided.spec)) {
-    const opened = await unseal(deps, record, upload);
-    const isInUse = (id: TaskRecord["id"]) => deps.replica.live(id) !== undefined;
-    deps.secrets.remember(record.id, upload.sha256, Object.values(opened), isInUse);
-    Object.assign(values, opened);
-  }
-  return values;
+  const opened = await unsealAll(deps, record, secretUploadsOf(record.decided.spec));
+  const isInUse = (id: TaskRecord["id"]) => deps.replica.live(id) !== undefined;
+  for (const { upload, variables } of opened)
+    deps.secrets.remember(record.id, upload.sha256, Object.values(variables), isInUse);
+  return Object.fromEntries(opened.flatMap(({ variables }) => Object.entries(variables)));
 }
 
 /** Like a run's variables, a secret reaches a strict type only if that type declares it. */

@@ -60,10 +60,7 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
     if (isFailedGroup(only.record, only.notice))
       return withCauses(deps, message, only.record, subject);
     if (typeof message.node !== "string") return message;
-    // The job has its schedule's name in a variable.
-    const { name = "" } = only.record.decided.spec.schedule ?? {};
-    const end = await logEnd(deps, only.record);
-    const log = maskedLog(subject, end.replaceAll(name, subject.name(name)));
+    const log = subject.mask.log(await logEnd(deps, only.record));
     return withLog(message, log, logCharactersMax(only.record));
   }
   const listed = batch
@@ -105,8 +102,9 @@ function isRedacted({ options }: ComposeDeps, { record, notice }: Owed): boolean
 }
 
 function subjectOf(deps: ComposeDeps, { record }: Owed): Promise<Subject> {
-  if (record.decided.spec.named === undefined) return taskSubject(deps, record);
-  return scheduleSubject(deps, valueIn(record, "schedule")?.definition.task);
+  const { named } = record.decided.spec;
+  if (named === undefined) return taskSubject(deps, record);
+  return scheduleSubject(deps, named.name, valueIn(record, "schedule")?.definition.task);
 }
 
 function messageOf(deps: ComposeDeps, owed: Owed, subject: Subject): Message {
@@ -156,6 +154,7 @@ function fullMessage(
     {
       ...task,
       name: task.name && subject.name(task.name),
+      type: subject.name(task.type),
       schedule: task.schedule && shownName,
       reason,
     },
@@ -175,17 +174,11 @@ async function withCauses(deps: ComposeDeps, message: Message, group: TaskRecord
     const { failed, subjects } = await maskFailures(deps, first, own);
     const max = logCharactersMax(group);
     const logged = subjects[first.findIndex(({ task }) => task?.node)] ?? own;
-    const log = maskedLog(logged, await firstLogEnd(deps, first, 4 * max).catch(missingLog));
+    const log = logged.mask.log(await firstLogEnd(deps, first, 4 * max).catch(missingLog));
     return withLog({ ...message, failed, moreFailed: more }, log, max);
   } catch (error) {
     return withLog(message, `[the failures are not available: ${errorMessage(error)}]`);
   }
-}
-
-function maskedLog({ gap, mask }: Subject, log: string): string {
-  return gap === undefined
-    ? mask.log(log)
-    : `[the log is left out, because it cannot be masked: ${gap}]`;
 }
 
 function missingLog(error: unknown): string {

@@ -6,7 +6,7 @@ import { createMessageMask, type MessageMask } from "../../core/notify/message-m
 import { type FailedMember, failedMember } from "../../core/notify/message.ts";
 import { typeFacts } from "../../core/notify/type-facts.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
-import { nameWithoutArguments } from "../../core/schedule/imported-name.ts";
+import { nameInMessage } from "../../core/schedule/imported-name.ts";
 import { importedJob } from "../../core/schedule/imported.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { type Call, expandedCalls, mainProgram } from "../../core/task-type/command-words.ts";
@@ -16,7 +16,7 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { errorMessage } from "../base/session.ts";
-import { type UnsealDeps, unseal } from "../execution/caller-environment.ts";
+import { type UnsealDeps, unsealAll } from "../execution/caller-environment.ts";
 import { type FetchTypeDeps, fetchTypeVersion } from "../execution/fetch-type.ts";
 import { entryOfTask, tryReadingFile } from "../files/submitted-files.ts";
 import { partsOf, placeAt } from "../items/read-pack.ts";
@@ -28,10 +28,8 @@ export type SubjectDeps = CausesDeps & UnsealDeps & FetchTypeDeps;
 export interface Subject {
   readonly program: string | undefined;
   readonly mask: MessageMask;
-  /** A task's or a schedule's name as a message may have it. */
+  /** The name of a task, a schedule or a type as a message may have it. */
   name(name: string): string;
-  /** Why the mask may miss something. The log must then stay out of the message. */
-  readonly gap: string | undefined;
 }
 
 type Work = Pick<TaskSpec, "type" | "files" | "environment"> &
@@ -43,6 +41,8 @@ interface Found {
   /** The submitter's own. */
   readonly secrets?: readonly string[];
   readonly item?: Environment | undefined;
+  readonly schedule: string | undefined;
+  /** Why the mask may miss something. */
   readonly gap?: string | undefined;
 }
 
@@ -52,22 +52,45 @@ export async function taskSubject(
   record: TaskRecord,
   item?: number,
 ): Promise<Subject> {
-  let gap: string | undefined;
-  const tried = <T>(work: Promise<T>) =>
-    inTime(deps, work).catch((error: unknown) => void (gap = errorMessage(error)));
+  const { tried, gap } = createLookups(deps);
   const { spec } = record.decided;
-  const [entry, sealed, variables] = await Promise.all([
+  const uploads = spec.files.filter(({ isEnvironment }) => isEnvironment);
+  const [entry, opened = [], variables] = await Promise.all([
     tried(findType(deps, spec, record)),
-    tried(sealedValues(deps, record)),
+    tried(unsealAll(deps, record, uploads)),
     tried(itemVariables(deps, record, item)),
   ]);
-  return subjectOf(deps, spec, { entry, ...sealed, item: variables, gap });
+  const sealed = opened.find(({ upload }) => upload.secret === undefined)?.variables;
+  const secrets = opened
+    .filter(({ upload }) => upload.secret !== undefined)
+    .flatMap((secret) => Object.values(secret.variables));
+  const schedule = spec.schedule?.name;
+  return subjectOf(deps, spec, { entry, sealed, secrets, item: variables, schedule, gap: gap() });
 }
 
-/** For a message about ticks that did not run, which has no log. */
-export async function scheduleSubject(deps: SubjectDeps, task: Work | undefined): Promise<Subject> {
-  const entry = task && (await inTime(deps, findType(deps, task)).catch(() => undefined));
-  return subjectOf(deps, task ?? { type: "", files: [], environment: {} }, { entry });
+/** For a message about ticks that did not run. `task` is undefined if the schedule was removed. */
+export async function scheduleSubject(
+  deps: SubjectDeps,
+  schedule: string,
+  task: Work | undefined,
+): Promise<Subject> {
+  if (task === undefined) {
+    const removed = { entry: undefined, schedule, gap: "the schedule was removed" };
+    return subjectOf(deps, { type: "", files: [], environment: {} }, removed);
+  }
+  const { tried, gap } = createLookups(deps);
+  const entry = await tried(findType(deps, task));
+  return subjectOf(deps, task, { entry, schedule, gap: gap() });
+}
+
+/** A lookup that fails must not hold up the message, so it only leaves a gap in the mask. */
+function createLookups(deps: SubjectDeps) {
+  let gap: string | undefined;
+  return {
+    tried: <T>(work: Promise<T>) =>
+      inTime(deps, work).catch((error: unknown) => void (gap = errorMessage(error))),
+    gap: () => gap,
+  };
 }
 
 /** A reason that only repeats the state is recognised by its text, and quotes nothing. */
@@ -87,7 +110,7 @@ export async function maskFailures(
     const index = isItem ? (task?.index ?? undefined) : undefined;
     const subject = task ? await taskSubject(deps, await recordOf(deps, task.id), index) : own;
     const reason = maskReason(subject, failure);
-    const member = failedMember({ ...failure, reason, item: item && subject.mask.log(item) });
+    const member = failedMember({ ...failure, reason, item: item && subject.mask.text(item) });
     return { subject, member };
   });
   const all = await Promise.all(masked);
@@ -108,17 +131,6 @@ async function findType(deps: SubjectDeps, task: Work, record?: TaskRecord): Pro
   throw new BlanketError("TYPE_NOT_FOUND", `no live node has the type ${name}`, { type: name });
 }
 
-async function sealedValues(deps: SubjectDeps, record: TaskRecord) {
-  const secrets: string[] = [];
-  let sealed: Environment = {};
-  for (const upload of record.decided.spec.files.filter(({ isEnvironment }) => isEnvironment)) {
-    const variables = await unseal(deps, record, upload);
-    if (upload.secret === undefined) sealed = variables;
-    else secrets.push(...Object.values(variables));
-  }
-  return { sealed, secrets };
-}
-
 async function itemVariables(deps: SubjectDeps, pack: TaskRecord, index: number | undefined) {
   if (index === undefined) return undefined;
   const parts = await partsOf(deps, pack);
@@ -137,10 +149,22 @@ function subjectOf(deps: SubjectDeps, task: Work, found: Found): Subject {
   const input: Call = { program: undefined, launchers: [], words: [job?.input ?? ""] };
   const shared = type.secrets.flatMap((name) => deps.secrets.valueOf(name) ?? []);
   const secrets = [...shared, ...(found.secrets ?? [])];
+  const mask = createMessageMask({ calls: [...calls, input], variables, sealed, secrets });
+  const name = (stored: string) => nameInMessage(stored, calls, deps.ports.hash);
+  // A job has its schedule's name in a variable, and an adopted job's type has that name too.
+  const renamed = (text: string) =>
+    [found.schedule ?? task.type, task.type].reduce(
+      (rest, stored) => rest.replaceAll(stored, name(stored)),
+      text,
+    );
+  const leftOut =
+    gap === undefined ? undefined : renamed(`[left out, because it cannot be masked: ${gap}]`);
   return {
     program: type.commands.length === 1 ? mainProgram(calls) : undefined,
-    mask: createMessageMask({ calls: [...calls, input], variables, sealed, secrets }),
-    name: (name) => nameWithoutArguments(name, calls, deps.ports.hash),
-    gap,
+    mask: {
+      text: (text) => leftOut ?? mask.text(renamed(text)),
+      log: (log) => leftOut ?? mask.log(renamed(log)),
+    },
+    name,
   };
 }

@@ -149,7 +149,9 @@ test("a job that prints its command and its variables leaks none of them", async
     const log = expect.stringMatching(/DB_PASSWORD=\*{3}[^]*\+ .*ls .*\nls: invalid option/);
     expect(bodiesFor(id)).toMatchObject([{ program: "true", log }]);
   }
-  expect(JSON.stringify([http.requests, smtp.mails.slice(mailsBefore)])).not.toContain("MARK");
+  expect(JSON.stringify([http.requests, smtp.mails.slice(mailsBefore)])).not.toMatch(
+    new RegExp(`MARK|${name}|3fa94c`),
+  );
   expect(await cli.output("schedule", "show", name)).toContain(line);
 });
 

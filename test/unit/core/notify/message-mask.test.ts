@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import { createMessageMask } from "../../../../src/core/notify/message-mask.ts";
 import {
-  nameWithoutArguments,
+  nameInMessage,
   titleWithoutArguments,
 } from "../../../../src/core/schedule/imported-name.ts";
 import {
@@ -48,12 +48,20 @@ test.each([
   ["mysql -pabc shop", "+ mysql -pabc shop", "+ mysql ***"],
   ["mysql -pabc shop", "mysql: unknown option '-pabc'", "mysql: unknown option '***'"],
   ["mysql -pHunter2", "Hunter2 is wrong", "*** is wrong"],
+  [
+    "unlock 4821",
+    "wrong PIN 4821. Tried pin4821, not 148210",
+    "wrong PIN ***. Tried pin***, not 148210",
+  ],
+  ["mysql -pabc12", "denied: password=abc12", "denied: password=***"],
+  ["mysql -uroot", "denied for 'root' in chroot", "denied for '***' in chroot"],
+  ["unlock 'a$.b'", "(a$.b)", "(***)"],
   ["dump --password=Hunter2", "bad password: Hunter2", "bad password: ***"],
   ["curl -u me:Hun$#er2 x", "argv: ['Hun$#er2']", "argv: ['***']"],
   ["curl -H 'Authorization: Bearer abc.def'", "token abc.def expired", "token *** expired"],
   ["psql pg://me:Hunter2@db/a", "no login with Hunter2", "no login with ***"],
   ["P=abc tool", "+ P=abc", "+ ***"],
-  ["sh -c 'tool -pHunter2'", "line 1: tool -pHunter2", "line 1: tool ***"],
+  ["sh -c 'tool -pHunter2'", "line 1: tool -pHunter2", "line 1: *** ***"],
   ["ftp <<EOF\nHunter2\nEOF\nls", "?Invalid: Hunter2", "?Invalid: ***"],
   ["echo swordfish | su", "su said swordfish", "su said ***"],
   ['#!/usr/bin/python3\nraise KeyError("swordfish")', "KeyError: swordfish", "KeyError: ***"],
@@ -65,7 +73,7 @@ test.each([
 });
 
 test.each([
-  ["mysqldump -uroot shop", "Access denied for user 'root' (using password: YES)"],
+  ["mysqldump -uroot shop", "Access denied in the workshop (using password: YES)"],
   ["curl --connect-timeout 5 -f x", "curl: (7) Failed to connect"],
   ['backup || echo "backup failed, nothing copied" >&2', "backup failed, nothing copied"],
   ["# retries if the connection fails\ntool", "connection refused"],
@@ -88,17 +96,18 @@ test("hidden, sealed and secret values are masked unless they have one character
 const sha256 = (text) => createHash("sha256").update(text).digest("hex");
 
 test.each([
-  ["cron-horse-3fa94c-rabbit", "P='correct horse' dump", "cron-dump-3fa94c-rabbit"],
-  ["cron-horse-3fa94c", "$TOOL horse", "cron-job-3fa94c"],
-  ["cron-sudo-3fa94c", "sudo dump", "cron-sudo-3fa94c"],
+  ["cron-horse-3fa94c-rabbit", "P='correct horse' dump", "cron-dump-***-rabbit"],
+  ["cron-horse-3fa94c", "$TOOL horse", "cron-job-***"],
+  ["cron-sudo-3fa94c", "sudo dump", "cron-sudo-***"],
+  ["cron-my-facade-3fa94c-2", "my", "cron-my-***-***-2"],
   ["nightly", "dump nightly", "nightly"],
 ])("the name %j of %j is sent as %j", (name, command, shown) => {
-  expect(nameWithoutArguments(name, callsIn(command), sha256)).toBe(shown);
+  expect(nameInMessage(name, callsIn(command), sha256)).toBe(shown);
 });
 
 test("the name that its author gave an anacron job stays", () => {
   const name = `cron-daily-${sha256('["daily"]').slice(0, 6)}`;
-  expect(nameWithoutArguments(name, callsIn("run-parts /x"), sha256)).toBe(name);
+  expect(nameInMessage(name, callsIn("run-parts /x"), sha256)).toBe(name);
 });
 
 test("an argument is masked whatever follows it, and any text can be read", () => {
@@ -106,10 +115,10 @@ test("an argument is masked whatever follows it, and any text can be read", () =
   const noise = fc.array(fc.constantFrom(...parts)).map((all) => all.join(""));
   const form = fc.constantFrom("X", "-pX", "--a=X", "me:X", "'a X'", '"a: X"', "pg://u:X@h/");
   fc.assert(
-    fc.property(form, noise, (word, rest) => {
-      const command = `tool ${word.replace("X", "Hunter2")} ${rest}`;
+    fc.property(form, fc.constantFrom("Hunter2", "4821", "xyz12"), noise, (word, value, rest) => {
+      const command = `tool ${word.replace("X", value)} ${rest}`;
       expect(mainProgram(callsIn(command))).toBe("tool");
-      expect(maskOf(command).log(`${command}\nHunter2`)).not.toContain("Hunter2");
+      expect(maskOf(command).log(`${command}\n${value}.`)).not.toContain(value);
     }),
     { seed: 1, numRuns: 300 },
   );

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 
 import { orUndefined } from "../../../../src/core/errors.ts";
 import { limits } from "../../../../src/core/limits.ts";
+import { withLink } from "../../../../src/core/notify/message.ts";
 import { assertInputAllowed, inputRulesOf } from "../../../../src/core/rights/restriction.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { notify, startNotifying as start } from "../../../support/notifying-cluster.ts";
@@ -288,9 +289,29 @@ describe("a schedule", () => {
     await schedule({ when: "@every 1m" });
     cluster.machines.otter.killDaemon();
     await cluster.pass(70 * second);
-    expect(sent).toMatchObject([
-      { event: "failure", schedule: "job", reason: expect.stringContaining("could not start") },
-    ]);
+    const reason = expect.stringContaining("no live node has the type plain");
+    expect(sent).toMatchObject([{ event: "failure", schedule: "job", reason }]);
+  });
+
+  test("leaves out a reason that it cannot mask without the type", async () => {
+    const members = { rabbit: { types: ["picky"] } };
+    const { cluster, schedule, restart, sent } = await start(["rabbit", "otter"], members);
+    await schedule({ when: "@every 5m", catchUp: "none" });
+    cluster.machines.otter.killDaemon();
+    await restart("rabbit", 7 * minute);
+    await cluster.pass(2 * minute);
+    const reason = expect.stringMatching(/^\[left out.*the type plain\]$/);
+    expect(sent).toMatchObject([{ event: "missed", schedule: "job", reason }]);
+  });
+
+  test("sends no hash of an imported line, and links to the list instead", async () => {
+    const { cluster, schedule, restart, sent } = await start(["rabbit"]);
+    await schedule({ catchUp: "none" }, 1, "cron-job-3fa94c-rabbit");
+    await restart("rabbit", 35 * second);
+    await cluster.pass(15 * second);
+    expect(sent.map(({ event }) => event)).toEqual(expect.arrayContaining(["missed", "failure"]));
+    expect(withLink(sent[0], "https://rabbit").url).toBe("https://rabbit/ui/schedules");
+    expect(JSON.stringify(sent)).not.toContain("3fa94c");
   });
 
   test("keeps runs beyond keepRuns until they are reported", async () => {
