@@ -125,7 +125,7 @@ export function isRevoked(
   } catch (error) {
     if (!(error instanceof BlanketError)) throw error;
     // Any other error says that the node cannot tell now, because it is reloading its store.
-    return error.code === "TOKEN_INVALID";
+    return error.code === "TOKEN_INVALID" || error.code === "NODE_AWAY";
   }
 }
 

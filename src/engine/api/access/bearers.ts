@@ -69,6 +69,7 @@ function holderOf(deps: BearerDeps, { id, secret }: Credential): Bearer | undefi
     );
   }
   if (!hasSecret(deps, token, secret) || !isValid(token, ports.clock.now())) return undefined;
+  assertIssuerAlive(deps, token);
   const { name, scope, types, fromLink, user: owner = name } = token;
   const holder = {
     kind: "token",
@@ -81,6 +82,14 @@ function holderOf(deps: BearerDeps, { id, secret }: Credential): Bearer | undefi
   } as const;
   if (!passesOnRights(deps, token)) return holder;
   return { ...holder, ...ownerLimitsOf(token), rights: rightsOfToken(token) };
+}
+
+/** Only the node that issued a link can tell whether its Unix user still has their rights. */
+function assertIssuerAlive({ members }: BearerDeps, { name, issuer }: AccessToken): void {
+  if (issuer?.kind !== "user" || members.isAlive(issuer.node)) return;
+  const node = members.nameOf(issuer.node);
+  const message = `the token ${name} works only while ${node} is up, which checks the rights of ${issuer.name}; wait for it, or sign in with \`blanket web link\` on another node.`;
+  throw new BlanketError("NODE_AWAY", message, { node });
 }
 
 /** Whether the token's work must store its rights, because some limit follows from them. */

@@ -94,6 +94,23 @@ test("follows its user's rights on the issuing node only, and outlasts a failed 
   }
 });
 
+test("is refused while its issuing node is down, and works again when that returns", async () => {
+  const { clock, networks, controls, soon, validAt } = await start("rabbit", "otter");
+  const [rabbit, otter] = controls;
+  const { id } = await soon(rabbit.createAccessToken({ scope: "admin", name: "ops" }, "local"));
+  const ofToken = await soon(signIn(rabbit, { kind: "token", id }));
+  const ofUser = await soon(signIn(rabbit, pat));
+  networks.cut("rabbit", "otter");
+  await clock.run(60_000);
+  const away = expect.objectContaining({ code: "NODE_AWAY" });
+  expect(() => otter.bearerOf(ofUser.token)).toThrow(away);
+  expect(rabbit.bearerOf(ofUser.token)).toBeDefined();
+  expect(validAt(ofToken)).toEqual([true, true]);
+  networks.heal();
+  await clock.run(60_000);
+  expect(validAt(ofUser)).toEqual([true, true]);
+});
+
 test("a sign-out leaves its tasks their rights, and a revocation takes them", async () => {
   const { controls, soon } = await start("rabbit");
   const [rabbit] = controls;
