@@ -33,7 +33,7 @@ import {
   toScheduleView,
 } from "../../core/schedule/view.ts";
 import { sleep } from "../../core/sleep.ts";
-import { undated } from "../../core/spec/file-reference.ts";
+import { secretUploadsOf, undated } from "../../core/spec/file-reference.ts";
 import { isAlways } from "../../core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -60,7 +60,7 @@ import { scheduledSpec } from "../submission/checked-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "../submission/timeout-max.ts";
 import { assertDeclared } from "./input-rules.ts";
-import { type SealDeps, sealSchedule } from "./seal-environment.ts";
+import { type SealDeps, sealSchedule, withStoredSeals } from "./seal-environment.ts";
 
 interface ScheduleApiDeps extends ScheduleStatusDeps {
   readonly options: EngineOptions;
@@ -98,16 +98,18 @@ export function createScheduleApi(deps: ScheduleApiDeps & SealDeps): ScheduleCon
     },
     schedule: async (name) => show(deps, name, find(deps, name)),
     async setSchedule(name, given, by, { replace = true } = {}) {
-      const settings = await sealSchedule(deps, given);
-      return save(deps, name, by, (before) => {
+      const sealed = await sealSchedule(deps, given);
+      return save(deps, name, by, async (before) => {
+        const settings = await withStoredSeals(deps, name, sealed);
         if (!replace && before !== undefined) assertSame(name, before, settings);
         return settings;
       });
     },
     editSchedule: (name, edit, by) =>
-      save(deps, name, by, async (before) =>
-        sealSchedule(deps, await edit(existing(deps, name, before).definition)),
-      ),
+      save(deps, name, by, async (before) => {
+        const edited = await edit(existing(deps, name, before).definition);
+        return withStoredSeals(deps, name, await sealSchedule(deps, edited));
+      }),
     async removeSchedule(name) {
       const { before } = await namedRecords.update("schedule", name, async () => {
         await deliverOutbox(deps, name);
@@ -210,7 +212,13 @@ function existing(
 
 /** A repeated `--keep-runs 100` must succeed, even if it was stored without the mark. */
 function compared({ task, keepRunsChosen: _mark, ...rest }: Schedule["definition"]) {
-  return toDefinitionView({ title: "", ...rest, task: { ...task, files: undated(task.files) } });
+  const view = toDefinitionView({
+    title: "",
+    ...rest,
+    task: { ...task, files: undated(task.files) },
+  });
+  const secrets = secretUploadsOf(task).map(({ sha256 }) => sha256);
+  return { ...view, secrets: secrets.toSorted() };
 }
 
 function assertSame(name: string, before: Schedule, { definition }: ScheduleSettings): void {
@@ -227,7 +235,7 @@ async function save(
   deps: ScheduleApiDeps,
   name: string,
   by: string,
-  settingsFor: (before: Schedule | undefined) => ScheduleSettings | Promise<ScheduleSettings>,
+  settingsFor: (before: Schedule | undefined) => Promise<ScheduleSettings>,
 ): Promise<SavedSchedule> {
   const { ports, namedRecords, scheduleClock, submitter } = deps;
   let warnings: readonly string[] = [];

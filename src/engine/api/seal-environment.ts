@@ -1,8 +1,11 @@
 import { runsAs } from "../../core/access/person.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { sameData } from "../../core/compare.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { taskSecretsFeature } from "../../core/features.ts";
 import { hexOf } from "../../core/ids.ts";
+import { namedId, valueIn } from "../../core/named/named.ts";
 import { directoryIdVariable } from "../../core/placement/local-directory.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import type { ScheduleSettings } from "../../core/schedule/change.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import type { QueuedSubmission } from "../../core/spec/submission.ts";
@@ -17,9 +20,11 @@ import {
 } from "../../core/task/sealed-environment.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
+import { unseal } from "../execution/caller-environment.ts";
 import { storeText } from "../files/blob-text.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedRecords } from "../named/named-records.ts";
+import type { Replica } from "../replica/replica.ts";
 import { directoryWarnings, type SurveyDirectory } from "../submission/local-directories.ts";
 import type { Accepted, Submitter } from "../submission/submit.ts";
 import { fetchInputRules, type InputRulesDeps, assertDeclared } from "./input-rules.ts";
@@ -76,6 +81,42 @@ export async function sealSchedule(
   return { ...settings, definition: { ...definition, task: { ...task, files } } };
 }
 
+/**
+ * Each sealing gives other bytes. This keeps the stored uploads of a schedule if they have the same
+ * values, so that a repeated request changes nothing.
+ */
+export async function withStoredSeals(
+  deps: SealDeps & { readonly replica: Replica },
+  name: string,
+  settings: ScheduleSettings,
+): Promise<ScheduleSettings> {
+  const record = deps.replica.live(namedId(deps.ports.hash, "schedule", name))?.working;
+  const stored = valueIn(record, "schedule")?.definition.task.files;
+  if (record === undefined || stored === undefined) return settings;
+  const { definition } = settings;
+  const files: FileReference[] = [];
+  for (const file of definition.task.files) {
+    const old = stored.find(({ path }) => path === file.path);
+    files.push(old && (await isResealed(deps, record, old, file)) ? old : file);
+  }
+  return { ...settings, definition: { ...definition, task: { ...definition.task, files } } };
+}
+
+async function isResealed(
+  deps: SealDeps,
+  record: TaskRecord,
+  old: FileReference,
+  file: FileReference,
+): Promise<boolean> {
+  const { sha256 } = old;
+  if (!file.isEnvironment || file.sha256 === sha256 || !sameData({ ...file, sha256 }, old))
+    return false;
+  // A new upload replaces one that cannot be opened.
+  const unreadable = undefinedIf("NODE_AWAY", "FILES_GONE", "SECRET_MISSING");
+  const values = await unseal(deps, record, old).catch(unreadable);
+  return values !== undefined && sameData(values, await unseal(deps, record, file));
+}
+
 /** Submits a task whose client will send its environment when it attaches. */
 export async function submitHere(
   deps: SealDeps,
@@ -117,10 +158,17 @@ export async function sealSecrets<Given extends Pick<TaskEdit, "secrets" | "file
   if (secrets === undefined) return given;
   assertClusterSupports(deps, { requires: [taskSecretsFeature] });
   if (deps.options.strictEnvironment) await assertDeclared(deps, { type, environment: secrets });
-  const files = (given.files ?? []).filter(({ secret = "" }) => !Object.hasOwn(secrets, secret));
+  const files = [...(given.files ?? [])];
   for (const [name, value] of Object.entries(secrets).toSorted(([a], [b]) => (a < b ? -1 : 1))) {
     const blob = isDryRun ? unstored : await seal(deps, { [name]: value });
-    files.push({ path: `.blanket/secrets/${name}`, ...blob, isEnvironment: true, secret: name });
+    const place = files.findIndex(({ secret }) => secret === name);
+    const path = `.blanket/secrets/${name}`;
+    files[place === -1 ? files.length : place] = {
+      path,
+      ...blob,
+      isEnvironment: true,
+      secret: name,
+    };
   }
   return { ...rest, files } as unknown as Given;
 }

@@ -213,6 +213,26 @@ it("a schedule gives its runs the value, and only its owner can change their tas
   ).rejects.toMatchObject(denied);
 });
 
+it("a schedule changes only if the value of a secret does", async () => {
+  const cluster = await start(trio);
+  async function set(secrets, replace = true) {
+    const definition = { ...scheduleDefaults, when: "@yearly", task: { ...plain, secrets } };
+    const save = (api) => api.setSchedule("tick", { definition }, "ada", { replace });
+    return (await cluster.as("ada", save)).result;
+  }
+  const both = { A: "1", B: "2" };
+  expect([await set(both), await set(both), await set(both, false)]).toEqual([
+    "created",
+    "unchanged",
+    "unchanged",
+  ]);
+  const again = (old) => ({ definition: { ...old, task: { ...old.task, secrets: { A: "1" } } } });
+  const edited = await cluster.as("ada", (api) => api.editSchedule("tick", again, "ada"));
+  expect(edited.result).toBe("unchanged");
+  await expect(set({ A: "1", B: "3" }, false)).rejects.toMatchObject({ code: "SCHEDULE_EXISTS" });
+  expect(await set({ A: "1", B: "3" })).toBe("changed");
+});
+
 it.each([
   value,
   [value],
