@@ -18,8 +18,24 @@ interface RowsProps {
   readonly hidden?: ReadonlySet<string>;
   /** No stored value stands behind a masked one. */
   readonly isCopy?: boolean;
+  /** The rows are secrets, whose values are shown as dots. */
+  readonly areSecrets?: boolean;
   readonly problems?: Problems;
   readonly onKeyDown?: (event: KeyboardEvent) => void;
+}
+
+const words = {
+  variable: {
+    title: "Variables",
+    add: "Add a variable",
+    name: "Variable name",
+    it: "the variable",
+  },
+  secret: { title: "Secrets", add: "Add a secret", name: "Secret name", it: "the secret" },
+};
+
+function wordsOf({ areSecrets }: Pick<RowsProps, "areSecrets">) {
+  return areSecrets ? words.secret : words.variable;
 }
 
 export function VariableRows(props: RowsProps) {
@@ -32,8 +48,8 @@ export function VariableRows(props: RowsProps) {
   }
   if (rows.length === 0 && !canAdd) return null;
   return (
-    <div class="field" role="group" aria-label="Variables">
-      {rows.length > 0 && "Variables"}
+    <div class="field" role="group" aria-label={wordsOf(props).title}>
+      {rows.length > 0 && wordsOf(props).title}
       {rows.map((row, index) => (
         <Row key={index} {...props} row={row} index={index} isNew={row === added.current} />
       ))}
@@ -48,7 +64,7 @@ export function VariableRows(props: RowsProps) {
               onClick={() => add(name)}
             >
               <Icon name="plus" />
-              {name === "" ? "Add a variable" : <code>{name}</code>}
+              {name === "" ? wordsOf(props).add : <code>{name}</code>}
             </button>
           ))}
         </div>
@@ -79,13 +95,13 @@ function Row({ row, index, isNew, rows, onChange, onKeyDown, ...about }: RowProp
     ? "Hidden, and not copied. Enter the value again."
     : "Hidden. The stored value stays unless you replace it.";
   const hint = hasMask ? maskHint : declared?.description;
-  const label = name || "the variable";
+  const label = name || wordsOf(about).it;
   return (
     <div ref={box} class="task-form-variable">
       <input
         {...verbatim}
         class="mono"
-        aria-label="Variable name"
+        aria-label={wordsOf(about).name}
         placeholder="NAME"
         value={row.name}
         aria-invalid={problem !== undefined && !isHidden}
@@ -95,6 +111,7 @@ function Row({ row, index, isNew, rows, onChange, onKeyDown, ...about }: RowProp
         {...verbatim}
         rows={1}
         class="mono"
+        data-secret={about.areSecrets}
         aria-label={`Value of ${label}`}
         placeholder={isHidden ? "Hidden: enter it again" : "value"}
         required={declared?.isRequired}

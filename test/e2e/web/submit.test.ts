@@ -130,7 +130,7 @@ test(
     const page = await open(`submit?from=${task.id}`);
     await page.getByRole("button", { name: "Submit" }).click();
     await page.getByRole("alert").getByText("Enter the value of WORD").waitFor();
-    await page.getByLabel("WORD", { exact: true }).fill("carrot");
+    await page.getByLabel("Value of WORD").fill("carrot");
     await page.getByText("--secret WORD").waitFor();
     const kept = () => JSON.stringify([document.body.innerText, sessionStorage, localStorage]);
     expect(await page.evaluate(kept)).not.toContain("carrot");
@@ -139,6 +139,29 @@ test(
     expect(copy).toMatchObject({ secretNames: ["WORD"] });
     await page.getByRole("link", { name: "Details" }).click();
     await page.getByText("Secrets", { exact: true }).waitFor();
+  },
+);
+
+test(
+  "a blank form takes a secret, and a reload keeps only its name",
+  smoke,
+  async ({ node, open }) => {
+    const page = await open("submit?type=bash_task");
+    await page.getByLabel("Command", { exact: true }).fill('echo "${#KEY} $KEY"');
+    await page.getByRole("button", { name: "Add a secret" }).click();
+    await page.getByLabel("Secret name").fill("KEY");
+    const value = page.getByLabel("Value of KEY");
+    await value.fill("carrot");
+    await page.getByText("--secret KEY").waitFor();
+    await page.reload();
+    await page.getByRole("button", { name: "Submit" }).click();
+    await page.getByRole("alert").getByText("Enter the value of KEY").waitFor();
+    await value.fill("two\nlines");
+    expect(await value.evaluate((box) => getComputedStyle(box).webkitTextSecurity)).toBe("disc");
+    await page.keyboard.press("Enter");
+    const task = await node.reaches(await submittedId(page), "SUCCESS");
+    expect(task).toMatchObject({ secretNames: ["KEY"] });
+    await page.getByText("9 ***").waitFor();
   },
 );
 

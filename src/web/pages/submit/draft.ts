@@ -26,8 +26,8 @@ export interface Draft {
   readonly options: Texts;
   /** The variables whose values the node masked in the task that this draft copies. */
   readonly hidden: ReadonlySet<string>;
-  /** The secrets of the task that this draft copies. A stored draft never has their values. */
-  readonly secrets?: Readonly<Record<string, string>>;
+  /** A copy of a task and a stored draft have only their names. */
+  readonly secrets: readonly VariableRow[];
   /** Set for the copy of an array, whose items the node does not report. */
   readonly needsItems?: boolean;
 }
@@ -35,6 +35,7 @@ export interface Draft {
 export const emptyDraft: Draft = {
   values: new Map(),
   extras: [],
+  secrets: [],
   uploads: [],
   options: {},
   hidden: new Set(),
@@ -64,12 +65,19 @@ export function draftOf(
   );
   const needsItems = hasItems(task);
   const options = Object.fromEntries(own);
-  return { values, extras, uploads, options, hidden, needsItems, ...emptySecrets(task) };
+  return {
+    values,
+    extras,
+    uploads,
+    options,
+    hidden,
+    needsItems,
+    secrets: emptyRows(task.secretNames),
+  };
 }
 
-function emptySecrets({ secretNames }: TaskView): Pick<Draft, "secrets"> {
-  if (secretNames === undefined) return {};
-  return { secrets: Object.fromEntries(secretNames.map((name) => [name, ""])) };
+export function emptyRows(names: readonly string[] = []): readonly VariableRow[] {
+  return names.map((name) => ({ name, value: "" }));
 }
 
 function isCopied(name: string, task: TaskView): boolean {

@@ -1,6 +1,7 @@
 import { BlanketError } from "../../../core/errors.ts";
 import { executableType } from "../../../core/spec/file-reference.ts";
 import { isMasked } from "../../../core/task-type/mask.ts";
+import type { VariableRow } from "../../task-form/changes.ts";
 import { type FormType, isCommand } from "../../task-form/form-type.ts";
 import { optionNames, options, type OptionName, type Problems } from "../../task-form/options.ts";
 import { nested, optionAt, readOption } from "../../task-form/texts.ts";
@@ -46,24 +47,31 @@ export function submissionOf(draft: Draft, type: FormType): Submission {
       `The value of ${hidden} is hidden, so it was not copied. Enter it again.`;
   }
   const environment = environmentOf(draft, type, problems);
-  const { secrets, uploads } = draft;
-  for (const [name, value] of Object.entries(secrets ?? {})) {
-    if (value === "")
-      problems[secretField(name)] = `Enter the value of ${name}, or retry the original.`;
-  }
+  const secrets = secretsOf(draft, problems);
   return {
     type: type.name,
     environment,
-    ...(secrets && { secrets }),
+    ...(Object.keys(secrets).length > 0 && { secrets }),
     options: read,
-    uploads,
+    uploads: draft.uploads,
     problems,
   };
 }
 
-/** The key of a secret's problem. */
-export function secretField(name: string): string {
-  return `secret ${name}`;
+function secretsOf(draft: Draft, problems: Record<string, string>): Record<string, string> {
+  const secrets = new Map<string, string>();
+  for (const { name: typed, value } of draft.secrets.filter(isFilled)) {
+    const name = typed.trim();
+    if (name === "") problems["$"] = "Enter a name for this secret.";
+    else if (secrets.has(name)) problems[`$${name}`] = `${name} is set twice.`;
+    else if (value === "") problems[`$${name}`] = `Enter the value of ${name}.`;
+    if (name !== "") secrets.set(name, value);
+  }
+  return Object.fromEntries(secrets);
+}
+
+function isFilled({ name, value }: VariableRow): boolean {
+  return name.trim() !== "" || value !== "";
 }
 
 function environmentOf(
@@ -76,7 +84,7 @@ function environmentOf(
     name,
     value: draft.values.get(name) ?? "",
   }));
-  const extras = draft.extras.filter(({ name, value }) => name.trim() !== "" || value !== "");
+  const extras = draft.extras.filter(isFilled);
   for (const { name: typed, value } of [
     ...declared.filter((each) => each.value !== ""),
     ...extras,

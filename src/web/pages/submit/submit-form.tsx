@@ -11,8 +11,7 @@ import { Icon } from "../../ui/icon.tsx";
 import { allowedFor } from "./allowed.ts";
 import type { Draft } from "./draft.ts";
 import { Equivalent } from "./equivalent.tsx";
-import { Secrets } from "./secrets.tsx";
-import { submissionOf, secretField } from "./submission.ts";
+import { submissionOf } from "./submission.ts";
 import { Uploads } from "./uploads.tsx";
 import { type KeptDraft, useKeptDraft } from "./use-kept-draft.ts";
 import { type Refusal, useSubmit } from "./use-submit.ts";
@@ -79,7 +78,6 @@ export function SubmitForm({ types, typeName, onType, initial, draftName }: Form
             }}
           />
           <Variables {...part} />
-          <Secrets {...part} />
           <Uploads {...part} />
         </div>
         <Options {...part} />
@@ -181,9 +179,9 @@ function OtherProblems({
   readonly refusal: Refusal;
   readonly part: PartProps;
 }) {
-  const variables = [...type.variables, ...draft.extras].map(({ name }) => `$${name.trim()}`);
-  const secrets = Object.keys(draft.secrets ?? {}).map(secretField);
-  const fields = new Set(["type", "files", ...optionNames, ...variables, ...secrets]);
+  const rows = [...type.variables, ...draft.extras, ...draft.secrets];
+  const variables = rows.map(({ name }) => `$${name.trim()}`);
+  const fields = new Set(["type", "files", ...optionNames, ...variables]);
   const problems = Object.entries(refusal.problems);
   const text =
     problems.length === 0

@@ -1,11 +1,12 @@
 import { useState } from "preact/hooks";
 
 import { useDraft } from "../../ui/draft.ts";
-import type { Draft, Upload } from "./draft.ts";
+import { type Draft, emptyRows, type Upload } from "./draft.ts";
 
 interface Stored extends Pick<Draft, "extras" | "options"> {
   readonly values: readonly (readonly [string, string])[];
   readonly paths: readonly string[];
+  readonly secretNames?: readonly string[];
 }
 
 /** Storage cannot hold files, so they survive navigation but not a reload. */
@@ -29,10 +30,11 @@ export function useKeptDraft(name: string, initial: Draft): KeptDraft {
   const [earlier, setEarlier] = useState(stored.value);
   const [draft, setDraft] = useState((): Draft => {
     if (earlier === undefined) return initial;
-    const { extras, options, values, paths } = earlier;
+    const { extras, options, values, paths, secretNames } = earlier;
     const uploads =
       keptUploads.get(name) ?? initial.uploads.filter(({ path }) => paths.includes(path));
-    return { ...initial, extras, options, uploads, values: new Map(values) };
+    const secrets = secretNames ? emptyRows(secretNames) : initial.secrets;
+    return { ...initial, extras, secrets, options, uploads, values: new Map(values) };
   });
   const [lost] = useState(() => lacking(draft, earlier?.paths ?? []));
   function release(): void {
@@ -46,9 +48,8 @@ export function useKeptDraft(name: string, initial: Draft): KeptDraft {
     change(fields) {
       setDraft((last) => {
         const next = { ...last, ...fields };
-        const { extras, options, values, uploads } = next;
-        keptUploads.set(name, uploads);
-        stored.set({ extras, options, values: [...values], paths: [...pathsOf(next)] });
+        keptUploads.set(name, next.uploads);
+        stored.set(toStored(next));
         return next;
       });
     },
@@ -59,6 +60,12 @@ export function useKeptDraft(name: string, initial: Draft): KeptDraft {
       setDraft(initial);
     },
   };
+}
+
+function toStored(draft: Draft): Stored {
+  const { extras, options, values, secrets } = draft;
+  const secretNames = secrets.map(({ name }) => name);
+  return { extras, options, values: [...values], paths: [...pathsOf(draft)], secretNames };
 }
 
 function pathsOf({ uploads }: Draft): Set<string> {

@@ -29,6 +29,15 @@ export function Variables(props: PartProps) {
         onKeyDown={submitOnEnter}
         onChange={(extras, name) => onChange({ extras }, `$${name}`)}
       />
+      <VariableRows
+        areSecrets
+        rows={draft.secrets}
+        canAdd={allowed.hasExtras || type.variables.length > 0}
+        hidden={draft.hidden}
+        problems={problems}
+        onKeyDown={submitOnEnter}
+        onChange={(secrets, name) => onChange({ secrets }, `$${name}`)}
+      />
     </>
   );
 }
