@@ -176,6 +176,18 @@ test("a read token finds only the cron line's arguments, by any route or downloa
   expect(foundIn(printed)).toEqual(["argument"]);
 });
 
+test("the stream of events shows a read token no key", async () => {
+  const curl = `curl -siN -H 'Authorization: Bearer ${token}' ${url}/events`;
+  const stream = machine().login("ben").start(curl);
+  await eventually("it is open", () => stream.out().includes("text/event-stream"), waitMs);
+  const id = await machine().ada.output(
+    `cd ~/project; BIRD=${markers.secret} blanket run -q -f . ${keys} -- ${noisy}`,
+  );
+  const hasEnded = () => stream.out().includes(`"event":"task:ended","id":"${id}`);
+  await eventually("the task's end arrives", hasEnded, waitMs);
+  expect(foundIn(stream.out())).toEqual([]);
+});
+
 test("the pages show a read token no key", async () => {
   await machine().ada.output("blanket web install");
   const page = await (await launchBrowser(machine(), machine())).newPage();
@@ -209,13 +221,12 @@ async function crawl(origin: string, header: string): Promise<string> {
     if (parameter === undefined) return [path];
     return values[name].flatMap((value) => filled(path.replace(parameter, value)));
   }
-  const routes = Object.keys(paths).filter((path) => paths[path].get);
-  const queries = ["/task/?members=true", "/task/export?all=true", "/events?since=0"];
+  // The stream of events ends only if it is refused, so it has a test of its own.
+  const ends = (path: string) => path !== "/events" || header === "";
+  const routes = Object.keys(paths).filter((path) => paths[path].get && ends(path));
+  const queries = ["/task/?members=true", "/task/export?all=true"];
   const urls = [...routes.flatMap(filled), ...queries].map((path) => origin + path);
   const ben = machine().login("ben");
   await writeFile(ben, "urls", urls.join("\n"));
-  // A stream of events never ends.
-  return ben.output(
-    `for url in $(cat urls); do curl -s -m 2 ${header} "$url" | gzip -dcf; done; true`,
-  );
+  return ben.output(`for url in $(cat urls); do curl -s ${header} "$url" | gzip -dcf; done; true`);
 }
