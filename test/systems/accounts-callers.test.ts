@@ -221,6 +221,15 @@ describe("with accounts", () => {
     expect(await statusOf(bob, `GET /task/${task.id}/log/raw`)).toBe(403);
   });
 
+  it("gives each person's own secret only to their task, which still runs as them", async () => {
+    const body = (PIN: string) => ({ ...job('echo "$(id -un) ${#PIN} $PIN"'), secrets: { PIN } });
+    const [hers, his] = [await submit(alice, body("pelican")), await submit(bob, body("wren"))];
+    expect([await outputOf(hers), await outputOf(his)]).toEqual(["alice 7 ***", "bob 4 ***"]);
+    expect(await outputOf(await lab.ask(alice, `PUT /task/${hers.id}/retry`))).toBe("alice 7 ***");
+    expect(await statusOf(bob, `PUT /task/${hers.id}/retry`)).toBe(403);
+    expect(spawnSync("grep", ["-rlsF", "-Dskip", "pelican", lab.directory]).stdout).toHaveLength(0);
+  });
+
   it.each(Object.keys(types))("lets nobody choose what %s runs beside its secret", async (type) => {
     const ended = await lab.node.reaches((await submit(alice, { type })).id, "SUCCESS");
     const { id } = await submit(alice, { type, notBefore: "2099-01-01T00:00:00Z" });

@@ -65,6 +65,18 @@ describe("podman", () => {
   }
 
   function runsLikeAnyTask(tags: string[]): void {
+    it("passes a submitter's secret, which no other user can see", async () => {
+      const command = `echo "\${#PIN} $PIN"; ${untilReleased}`;
+      const id = await own.start(command, { secrets: { PIN: "pelican" } });
+      const places = [podman().directory, own.directory, "/run"].join(" ");
+      const search = `cat /proc/[0-9]*/cmdline; grep -rhasF -Dskip "$(printf 'peli%s' can)" ${places}; true`;
+      const stranger = ["--reuid=54321", "--regid=54321", "--clear-groups", "sh", "-c", search];
+      expect(await podman().run("setpriv", ...stranger)).not.toContain("pelican");
+      writeFileSync(own.pathOf(id, "release"), "");
+      await own.ended(id);
+      expect(own.read(id)).toBe("7 ***\n");
+    });
+
     it("runs a command with its variables, files and exit code", { tags }, async () => {
       const environment = {
         TEXT: "a 'b'\n$(c)",

@@ -56,6 +56,9 @@ describe("the image", { timeout: slowMs }, () => {
     const task = "id -un; cat /proc/1/comm";
     const printed = await podman("exec", "one", "blanket", "run", "--follow", "--", task);
     expect(printed.split("\n")).toEqual(["blanket", "catatonit"]);
+    const askAs = (user: string) => podman("exec", `--user=${user}`, "one", "blanket", "whoami");
+    expect(await askAs("0")).toContain("admin");
+    await expect(askAs("1234")).rejects.toMatchObject({ code: 5 });
     await podman("stop", "--time=60", "one");
     expect(await podman("inspect", "--format={{.State.ExitCode}}", "one")).toBe("0");
   });

@@ -178,6 +178,20 @@ describe("Slurm at a site", { concurrent: true }, () => {
     },
   );
 
+  it("keeps a submitter's secret out of all that Slurm shows", async ({ expect }) => {
+    const command = 'echo "${#PIN} $PIN"; until [ -e release ]; do sleep 0.1; done';
+    const id = await own.submit(command, { secrets: { PIN: "pelican" } });
+    await eventually("it has written", async () => (await cli.output("logs", id)) !== "", 60_000);
+    const { job } = await own.node.task(id);
+    const show = `scontrol -dd show job $0; scontrol write batch_script $0 -; cat /proc/[0-9]*/cmdline; true`;
+    const shown = await slurm().run("sh", "-c", show, job.id);
+    expect(shown).toMatch(/JobState=RUNNING[^]*#!/);
+    expect(shown).not.toContain("pelican");
+    writeFileSync(own.pathOf(id, "release"), "");
+    await own.ended(id);
+    expect(own.read(id)).toBe("7 ***\n");
+  });
+
   it("doctor --driver passes, and names the step that fails", smoke, async ({ expect }) => {
     const [good, bad] = await Promise.all([
       cli.blanket("doctor", "--driver", "slurm"),
