@@ -103,7 +103,8 @@ function createWordMask(words: readonly string[]): (text: string) => string {
 
 /** Its plain words are the job's own explanation, such as `echo "backup failed" >&2`. */
 function isProse(call: Call, piece: string): boolean {
-  return call.isProse === true && /^[^\p{L}\p{N}]*\p{L}+(?:\\n|[^\p{L}\p{N}])*$/u.test(piece);
+  const mayBeProse = call.isProse === true || (call.hasSentences === true && !isLong(piece));
+  return mayBeProse && /^[^\p{L}\p{N}]*\p{L}+(?:\\n|[^\p{L}\p{N}])*$/u.test(piece);
 }
 
 /**

@@ -14,6 +14,8 @@ export interface Call {
   readonly words: readonly string[];
   /** Its plain words are no arguments, as in a comment, or an `echo` that writes to the log. */
   readonly isProse?: boolean;
+  /** Its short plain words are no arguments, as in a script's error message. */
+  readonly hasSentences?: boolean;
 }
 
 const quoted = String.raw`\$'(?:\\[^]|[^'\\])*'?|'[^']*'?|"(?:\\[^]|[^"\\])*"?|\x60[^\x60]*\x60?`;
@@ -71,7 +73,8 @@ function callsInOtherLanguage(script: string): readonly Call[] {
   const call = { program: plainName(interpreterOf(script)?.program), launchers: [] };
   const strings = script.match(/("""|'''|`)[^]*?\1|".*"|'.*'/g) ?? [];
   return [
-    { ...call, words: strings },
+    { ...call, words: script.match(/"[^\s"]*"|'[^\s']*'/g) ?? [] },
+    { ...call, words: strings, hasSentences: true },
     { ...call, words: [script], isProse: true },
   ];
 }

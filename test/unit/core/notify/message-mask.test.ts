@@ -65,6 +65,7 @@ test.each([
   ["ftp <<EOF\nHunter2\nEOF\nls", "?Invalid: Hunter2", "?Invalid: ***"],
   ["echo swordfish | su", "su said swordfish", "su said ***"],
   ['#!/usr/bin/python3\nraise KeyError("swordfish")', "KeyError: swordfish", "KeyError: ***"],
+  ['#!/usr/bin/python3\nlogin("bob", "xyz", "PIN 4821")', "bob xyz 4821", "*** *** ***"],
   ["echo Hunter2", "Hunter2", "***"],
   ["tool Hunter2", "Hun\u001B[1mter2", "***"],
   ["tool Hunter2", "[cut: the last 9 of 99 bytes]\nter2 x", "[cut: the last 9 of 99 bytes]\n x"],
@@ -76,6 +77,7 @@ test.each([
   ["mysqldump -uroot shop", "Access denied in the workshop (using password: YES)"],
   ["curl --connect-timeout 5 -f x", "curl: (7) Failed to connect"],
   ['backup || echo "backup failed, nothing copied" >&2', "backup failed, nothing copied"],
+  ['#!/usr/bin/python3\nsys.exit(f"only {free_gb} GB free")', "only 12 GB free"],
   ["# retries if the connection fails\ntool", "connection refused"],
 ])("for %j, the log %j stays", (command, log) => {
   expect(maskOf(command).log(log)).toBe(log);
