@@ -1,5 +1,6 @@
 import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
+import { streamOfLog } from "../core/log/live.ts";
 
 /** Something that was left out while packing or unpacking. */
 export interface Omission {
@@ -8,6 +9,8 @@ export interface Omission {
   readonly reason: string;
   /** False if it has no content of its own, like a socket or a link to another directory tree. */
   readonly isLoss: boolean;
+  /** Set if the file is a log that has a marker line in place of these bytes. */
+  readonly cut?: { readonly from: number; readonly to: number };
 }
 
 export interface Omissions {
@@ -31,16 +34,21 @@ export interface OmissionList {
  */
 export const omissionsFile = "blanket.omitted.json";
 
+/** Whether it says what a log lacks. The rest of that log is not left out. */
+export function isLogLoss({ path, isLoss }: Omission): boolean {
+  return isLoss && streamOfLog(path.slice(path.lastIndexOf("/") + 1)) !== undefined;
+}
+
 export function createOmissionList(): OmissionList {
   const losses: Omission[] = [];
   const others: Omission[] = [];
   let count = 0;
   let lost = 0;
 
-  function name({ path, reason, isLoss }: Omission): void {
+  function name({ path, reason, isLoss, cut }: Omission): void {
     const list = isLoss ? losses : others;
     if (list.length >= limits.omissionsNamedMax) return;
-    list.push({ path: shortened(path), reason: shortened(reason), isLoss });
+    list.push({ path: shortened(path), reason: shortened(reason), isLoss, ...(cut && { cut }) });
   }
 
   return {
@@ -68,13 +76,19 @@ function shortened(text: string): string {
 export function parseOmissions(text: string): Omissions | undefined {
   try {
     const { count, lost, named } = JSON.parse(text) as Omissions;
-    const isValid = [count, lost].every((n) => Number.isSafeInteger(n) && n >= 0);
+    const isValid = [count, lost].every(isCount);
     return isValid && named.every(isOmission) ? { count, lost, named } : undefined;
   } catch {
     return undefined;
   }
 }
 
-function isOmission({ path, reason, isLoss }: Record<keyof Omission, unknown>): boolean {
-  return typeof path === "string" && typeof reason === "string" && typeof isLoss === "boolean";
+function isOmission({ path, reason, isLoss, cut }: Omission): boolean {
+  const isCut = !cut || ([cut.from, cut.to].every(isCount) && cut.from < cut.to);
+  const hasTexts = typeof path === "string" && typeof reason === "string";
+  return hasTexts && typeof isLoss === "boolean" && isCut;
+}
+
+function isCount(value: number): boolean {
+  return Number.isSafeInteger(value) && value >= 0;
 }

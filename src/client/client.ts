@@ -1,5 +1,6 @@
 import type { EventView } from "../core/events/event.ts";
 import type { MembersQuery, MembersView, StepView } from "../core/group/view.ts";
+import type { LogLoss } from "../core/log/loss.ts";
 import type { LogOrder } from "../core/log/order.ts";
 import type { PackItem } from "../core/pack/item-view.ts";
 import type { Why } from "../core/placement/explanation.ts";
@@ -148,7 +149,9 @@ export interface Client
   ): AsyncGenerator<OutputItem>;
   /** How stdout and stderr interleave. */
   logOrder(id: string, attempt?: number): Promise<LogOrder>;
-  /** Returns the current raw contents of one log file. */
+  /** The output that the logs lack. Empty if they are whole. */
+  logLosses(id: string, attempt?: number): Promise<readonly LogLoss[]>;
+  /** One log file as it is now. If it lacks output, its end throws LOG_INCOMPLETE. */
   readLog(
     id: string,
     stream: "stdout" | "stderr",
@@ -302,6 +305,7 @@ function logRequests(http: Http) {
     logLines: (id, options) => logLines(watchingTailOnly(http, options.onTailOnly), id, options),
     readOutput: (id, options) =>
       readOutput(watchingTailOnly(http, options.onTailOnly), id, options),
+    logLosses: (id, attempt) => apiOf(http)("GET /task/:id/log/losses", { id, attempt }),
     logOrder: (id, attempt) => apiOf(http)("GET /task/:id/log/order", { id, attempt }),
     readLog: (id, stream, attempt, onTailOnly) =>
       readRawLog(watchingTailOnly(http, onTailOnly), { id, stream, attempt }),

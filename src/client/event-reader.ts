@@ -5,6 +5,8 @@ export interface ServerEvent {
   /** Empty if the event has no name. */
   readonly name: string;
   readonly data: string;
+  /** The field `loss`, with which a log stream marks missing output. */
+  readonly loss?: string;
 }
 
 /**
@@ -17,9 +19,15 @@ export async function* readEvents(
 ): AsyncGenerator<ServerEvent> {
   // Ids wait in line with the events, so that a reader that stops early resumes without a gap.
   const parsed: (ServerEvent | string)[] = [];
+  let loss: string | undefined;
   const parser = createParser({
     onId: (id) => parsed.push(id),
-    onEvent: ({ event = "", data }) => parsed.push({ name: event, data }),
+    // The parser reports a field that the standard lacks as an error.
+    onError: ({ field, value }) => field === "loss" && (loss = value),
+    onEvent({ event = "", data }) {
+      parsed.push({ name: event, data, ...(loss && { loss }) });
+      loss = undefined;
+    },
   });
   for await (const chunk of chunks) {
     parser.feed(chunk);

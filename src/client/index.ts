@@ -2,6 +2,7 @@
 export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 export type { EventView } from "../core/events/event.ts";
 export type { GpusView, GpuView } from "../core/gpu/view.ts";
+export type { LogLoss } from "../core/log/loss.ts";
 export type { Why } from "../core/placement/explanation.ts";
 export type { GroupView } from "../core/task/group-view.ts";
 export type { MembersView, StepRetryView, StepView } from "../core/group/view.ts";

@@ -1,5 +1,8 @@
+import type { IncomingMessage } from "node:http";
+
 import type { LogChoice } from "../contract/rest/log-position.ts";
 import { BlanketError } from "../core/errors.ts";
+import { logIncomplete, type LogLoss, logLossesHeader, lossOfCut } from "../core/log/loss.ts";
 import type { LogPiece, PackItem } from "../core/pack/item-view.ts";
 import type { LogStream } from "../core/task/results.ts";
 import { isFinal, type TaskState } from "../core/task/state.ts";
@@ -10,10 +13,22 @@ import { followStream, readStream } from "./event-stream.ts";
 import { mayPass, hasCode } from "./failures.ts";
 import type { Http } from "./http.ts";
 
+interface EndItem {
+  readonly kind: "end";
+  readonly state: TaskState;
+  /** Missing output that no earlier item has marked. */
+  readonly losses?: readonly LogLoss[];
+}
+
 export type LogItem =
-  /** `text` excludes the line terminator. */
-  | { readonly kind: "line"; readonly stream: "stdout" | "stderr"; readonly text: string }
-  | { readonly kind: "end"; readonly state: TaskState };
+  /** `text` excludes the line terminator. With `loss`, it is a marker for missing output. */
+  | {
+      readonly kind: "line";
+      readonly stream: LogStream;
+      readonly text: string;
+      readonly loss?: LogLoss;
+    }
+  | EndItem;
 
 export type OutputItem =
   | { readonly kind: "bytes"; readonly stream: LogStream; readonly bytes: Uint8Array }
@@ -24,7 +39,19 @@ export type OutputItem =
       readonly sizeBytes: number;
       readonly isTailOnly?: true;
     }
-  | { readonly kind: "end"; readonly state: TaskState };
+  | EndItem;
+
+/** The missing output that an item reports. */
+export function lossesOf(item: LogItem | OutputItem): readonly LogLoss[] {
+  if (item.kind === "end") return item.losses ?? [];
+  if (item.kind === "cut") return [lossOfCut(item)];
+  return item.kind === "line" && item.loss ? [item.loss] : [];
+}
+
+/** The losses that a response with the bytes of a log states. */
+export function statedLosses({ headers }: IncomingMessage): readonly LogLoss[] {
+  return JSON.parse(String(headers[logLossesHeader] ?? "[]"));
+}
 
 export interface LogOptions {
   readonly stream: LogChoice;
@@ -115,13 +142,19 @@ export async function* readOutput(
 /**
  * One log file. If its node is lost, the next one sends it from the start. That beginning is
  * compared and skipped, because the log may have been cut or replaced since.
+ * @throws LOG_INCOMPLETE after the last byte, if the log lacks some output
  */
 export async function readRawLog(
   http: Http,
   params: Params<"GET /task/:id/log/raw">,
 ): Promise<AsyncIterable<Uint8Array>> {
+  async function* checked(answer: IncomingMessage): AsyncGenerator<Uint8Array> {
+    yield* answer;
+    const losses = statedLosses(answer);
+    if (losses.length > 0) throw logIncomplete(params.id, losses);
+  }
   const open = (): Promise<AsyncIterable<Uint8Array>> =>
-    http.open(endpoint("GET /task/:id/log/raw", params));
+    http.open(endpoint("GET /task/:id/log/raw", params)).then(checked);
   const first = await open();
   if (http.urls.length === 1) return first;
   const { crc32 } = process.getBuiltinModule("node:zlib");
@@ -182,11 +215,8 @@ function logEndpoint(route: "log" | "log/bytes", id: string, options: LogOptions
   return endpoint(`GET /task/:id/${route}`, { id, stream, follow, attempt, tail, item });
 }
 
-function logItem({ name, data }: ServerEvent, choice: LogChoice): LogItem {
-  if (name === "end") {
-    const { state } = JSON.parse(data) as { readonly state: TaskState };
-    return { kind: "end", state };
-  }
+function logItem({ name, data, loss }: ServerEvent, choice: LogChoice): LogItem {
+  if (name === "end") return { ...JSON.parse(data), kind: "end" };
   const stream = name === "stderr" || choice === "stderr" ? "stderr" : "stdout";
-  return { kind: "line", stream, text: data };
+  return { kind: "line", stream, text: data, ...(loss && { loss: JSON.parse(loss) }) };
 }

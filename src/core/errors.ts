@@ -97,6 +97,7 @@ export const errorKinds = {
   IDENTITY_OVER: "failed",
   TASK_FAILED: "failed",
   DOWNLOAD_FAILED: "failed",
+  LOG_INCOMPLETE: "failed",
   RESULT_UNTRUSTED: "failed",
   INSTALL_FAILED: "failed",
   NODE_UNREACHABLE: "unreachable",

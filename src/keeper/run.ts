@@ -217,8 +217,9 @@ export function endOf(run: Run, at: number, loss: Loss | undefined): RunEnd {
   // An inherited run that was never sampled has no figures, and a client's are not the work's.
   const isMeasured = !run.control && (run.isChild || run.meter.sampledAtMs !== undefined);
   const usage = isMeasured && { usage: usageOf(run.meter) };
+  const unwritten = loss && { unwrittenBytes: loss.bytes };
   const killed = run.stop?.isKilled === true && { isKilled: true as const };
-  return { ...how, at, ...reason, ...breach, ...killed, ...usage };
+  return { ...how, at, ...reason, ...breach, ...killed, ...unwritten, ...usage };
 }
 
 function causeOf(run: Run, loss: Loss | undefined): Pick<RunEnd, "cause"> & ChildExit {

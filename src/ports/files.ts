@@ -1,5 +1,6 @@
 import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
+import type { LogLoss } from "../core/log/loss.ts";
 import type { LogTail } from "../core/log/tail.ts";
 import type { HashedEntry, TreeEntry } from "../core/output/match-tree.ts";
 import type { UsagePoint } from "../core/resources/history.ts";
@@ -70,6 +71,8 @@ export interface ResultFile {
   readonly modifiedAt: number;
   /** Identifies the content if `modifiedAt` does not change with it. */
   readonly version?: string;
+  /** Set if it is a log that lacks some output. */
+  readonly losses?: readonly LogLoss[];
   /** Reads from `start` up to the size that the file had when it was opened. */
   read(start?: number): AsyncIterable<Uint8Array>;
 }
@@ -302,10 +305,10 @@ export interface Files extends BlobFiles {
   logHole(id: TaskId, stream: LogStream, attempt?: number): Promise<LogHole | undefined>;
   /**
    * Frees the middle of an attempt's logs if their combined size exceeds `bytesMax`.
-   * `hasEnded` says that they will not grow any more.
+   * `hasEnded` says that they will not grow any more. Returns that size, including any holes.
    * @throws STORE_UNAVAILABLE if the file system cannot punch holes
    */
-  trimLogs(id: TaskId, bytesMax: number, attempt?: number, hasEnded?: boolean): Promise<void>;
+  trimLogs(id: TaskId, bytesMax: number, attempt?: number, hasEnded?: boolean): Promise<number>;
   /**
    * Records how the current attempt's logs interleave, until the returned function is called. Never
    * fails, because the logs are readable without that record.

@@ -8,7 +8,10 @@ import type { ResultNode } from "../../src/ports/files.ts";
 export function fakeOutput(
   found: (idOrPrefix: string) => TaskView,
   results: ReadonlyMap<string, ResultNode>,
-): Pick<LogControl, "items" | "findItem" | "logOrder" | "rawLog" | "result" | "usageHistory"> {
+): Pick<
+  LogControl,
+  "items" | "findItem" | "logLosses" | "logOrder" | "rawLog" | "result" | "usageHistory"
+> {
   return {
     async items(idOrPrefix) {
       found(idOrPrefix);
@@ -16,6 +19,10 @@ export function fakeOutput(
     },
     findItem: async (idOrPrefix) => found(idOrPrefix),
     usageHistory: async () => ({ attempts: [] }),
+    async logLosses(idOrPrefix) {
+      found(idOrPrefix);
+      return [];
+    },
     async logOrder(idOrPrefix) {
       found(idOrPrefix);
       return [];

@@ -12,6 +12,7 @@ import { unpackArchive } from "../../src/archive/unpack.ts";
 import { BlanketError } from "../../src/core/errors.ts";
 import { isTaskId, type TaskId } from "../../src/core/ids.ts";
 import { holeFor, type LogHole } from "../../src/core/log/hole.ts";
+import { logName, logStreams, streamOfLog } from "../../src/core/log/live.ts";
 import type { LogTail } from "../../src/core/log/tail.ts";
 import { createBlobUses } from "../../src/core/output/blob-uses.ts";
 import { entriesToSave } from "../../src/core/output/checkpoint-paths.ts";
@@ -324,7 +325,12 @@ export function createMemoryFiles(
       return freedBytes;
     },
     open(id, path, attempt) {
-      return Promise.resolve(nodeAt(directories.get(nameOf(id, attempt)), path));
+      const there = directories.get(nameOf(id, attempt));
+      // A keeper leaves both logs, also if one is empty. The doubles of runners do not.
+      const other = logStreams.map(logName).find((name) => there?.has(name));
+      const log = other && streamOfLog(path) && nodeAt(there, other);
+      const empty = log && { ...log, sizeBytes: 0, read: () => ReadableStream.from([]) };
+      return Promise.resolve(nodeAt(there, path) ?? empty);
     },
     pack(id, attempt) {
       const there = directories.get(nameOf(id, attempt));
@@ -367,7 +373,7 @@ export function createMemoryFiles(
         if (hole === undefined) holes.delete(`${id}.${stream}`);
         else holes.set(`${id}.${stream}`, hole);
       }
-      return Promise.resolve();
+      return Promise.resolve(logOf(id, "stdout").length + logOf(id, "stderr").length);
     },
     noteLogOrder: () => () => undefined,
     async appendLog(id, stream, bytes) {

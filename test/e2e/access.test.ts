@@ -94,7 +94,7 @@ describe("a task", () => {
       ask("GET", `/task/${other}`),
       ask("DELETE", "/task/$BLANKET_TASK_ID"),
       ask("POST", "/task/"),
-      "echo $BLANKET_TASK_TOKEN",
+      "echo $BLANKET_TASK_TOKEN | tee token",
     ].join("\n");
     const { id } = await node.submit({
       type: "bash_task",
@@ -102,7 +102,9 @@ describe("a task", () => {
     });
     await node.reaches(id, "SUCCESS");
     const log = await here.output("logs", id);
-    const [token = "", ...statuses] = log.trim().split("\n").toReversed();
+    const [printed, ...statuses] = log.trim().split("\n").toReversed();
+    expect(printed).toBe(`blanket_task_${id}_1_${"*".repeat(64)}`);
+    const token = (await here.output("get", id, "--file", "token", "-o", "-")).trim();
     expect(statuses.toReversed()).toEqual(["200", "200", "403", "403", "403"]);
     const late = await here.blanket("show", id, "--token", token);
     expectFailed(late, 5, "invalid, expired or revoked");

@@ -54,7 +54,9 @@ test("logs and results are readable after their node is killed, removed and rest
   expect(await raw.text()).toMatch(/^\[cut: 15701 bytes, .*\]\n/);
   for (const flags of [[], ["--follow"], ["--json"], ["--tail", "3"]]) {
     const { code, out, err } = await cli.blanket("logs", failed, ...flags);
-    expect({ code, out }).toEqual({ code: 0, out: expect.stringContaining("5000") });
+    expect(out).toContain("5000");
+    // Only the last lines are whole.
+    expect(code).toBe(flags.includes("--tail") ? 0 : 1);
     expect(err.match(/this is only the end of the log/g)).toHaveLength(1);
   }
   expect((await rabbit.request("GET", `/task/${plain}/log/raw`)).status).toBe(503);

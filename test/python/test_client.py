@@ -154,3 +154,13 @@ def test_a_file_without_a_slash_gets_its_path_as_advice(client):
     with pytest.raises(BlanketError, match=r"write '\./flow\.toml'") as caught:
         client.submit("flow.toml")
     assert caught.value.code == "TYPE_UNKNOWN"
+
+
+def test_a_deleted_log_does_not_read_as_empty(client):
+    task = client.run("echo frogs").wait()
+    Path(task.fields["resultDir"], "blanket.stdout.log").unlink()
+    readers = (task.logs, lambda: list(task.follow()), lambda: task.read("blanket.stdout.log"))
+    for read in readers:
+        with pytest.raises(BlanketError) as caught:
+            read()
+        assert caught.value.details["losses"] == [{"cause": "deleted", "stream": "stdout"}]

@@ -46,13 +46,20 @@ export function outcomeOf(client: RunEnd, evidence: Evidence): RunEnd {
   const { pids } = evidence.limits;
   const refusal = isRefused && pids !== undefined ? pidsLimitReached(pids) : undefined;
   const breach = how.breach ?? refusal?.cause ?? client.breach;
-  return withReasons({ ...how, at, ...(breach && { breach }), ...usageOf(client, report) }, [
-    reason,
-    how.breach === undefined ? killsReason(evidence) : undefined,
-    refusal?.text,
-    unenforced(evidence),
-    client.reason,
-  ]);
+  return withReasons(
+    { ...how, at, ...(breach && { breach }), ...usageOf(client, report), ...unwrittenOf(client) },
+    [
+      reason,
+      how.breach === undefined ? killsReason(evidence) : undefined,
+      refusal?.text,
+      unenforced(evidence),
+      client.reason,
+    ],
+  );
+}
+
+function unwrittenOf({ unwrittenBytes }: RunEnd): Pick<RunEnd, "unwrittenBytes"> {
+  return unwrittenBytes === undefined ? {} : { unwrittenBytes };
 }
 
 function commandEnd(

@@ -1,6 +1,6 @@
 import type { JobStatus } from "../../core/driver/job.ts";
 import { attemptKey, type RunEnd } from "../../core/store/journal.ts";
-import { masked } from "../../core/task-type/mask.ts";
+import { masked as withheld } from "../../core/task-type/mask.ts";
 import type { Report } from "../../plugins/driver-messages.ts";
 import type { Session } from "../../plugins/session.ts";
 import { printable } from "../../plugins/stderr.ts";
@@ -69,7 +69,7 @@ export function takeReport(state: State, report: Report): void {
   // A report that precedes `inquire` may skip output, and is repeated afterwards.
   if (state.session === undefined || attempt.heardFrom !== state.session) return;
   const clean = (text = ""): string =>
-    attempt.canMask || text === "" ? printable(state.notes.mask(text)) : masked;
+    attempt.canMask || text === "" ? printable(state.notes.mask(text)) : withheld;
   switch (report.kind) {
     case "started":
       return reportStart(state, attempt, report.at);
@@ -140,8 +140,9 @@ export function setJob(state: State, attempt: Attempt, job: JobStatus): void {
 
 export function finish(state: State, attempt: Attempt, end: RunEnd): void {
   const { id, job, jobReported } = attempt;
-  const reason = [end.reason, release(attempt)].filter((text) => text !== undefined).join("; ");
-  attempt.end = reason === "" ? end : { ...end, reason };
+  const missing = release(attempt);
+  const reason = [end.reason, missing].filter(Boolean).join("; ");
+  attempt.end = missing === undefined ? end : { ...end, reason, unwrittenBytes: 0 };
   if (job.id !== jobReported.id) state.listener?.jobChanged(id, attempt.attempt, job);
   state.listener?.ended(id, attempt.attempt, attempt.end);
 }

@@ -7,13 +7,13 @@ import type { Omission } from "../../archive/omissions.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { logOrderName } from "../../core/log/order.ts";
-import { logRest } from "../../core/log/rest.ts";
 import { type ExclusionCause, omissionOf } from "../../core/output/exclude.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { isReservedPath } from "../../core/output/upload-path.ts";
 import type { WhyExcluded } from "./exclusions.ts";
 import { diskFault, isAbsence } from "./fault.ts";
-import { hasHole, holeAt, isHoleMark } from "./log-holes.ts";
+import { hasHole, isHoleMark } from "./log-holes.ts";
+import { packedFile } from "./log-reading.ts";
 import { openVisited } from "./open-result.ts";
 import { linkTarget } from "./owner-access.ts";
 import { walkTree, type TaskTree, type Visit } from "./task-tree.ts";
@@ -107,7 +107,7 @@ async function entryOf(
     return { kind: "directory", path, closedBits: closedBitsOf(found.mode), modifiedAt };
   if (upload !== undefined)
     return { kind: "upload", path, target: upload, modifiedAt, ...accessOf(found.mode) };
-  if (found.isFile()) return await fileOf(tree, { path, found }, modifiedAt);
+  if (found.isFile()) return await fileOf({ tree, omit }, { path, found }, modifiedAt);
   if (!found.isSymbolicLink()) {
     omit({ path, reason: `it is ${specialKind(found)}`, isLoss: false });
     return undefined;
@@ -121,17 +121,15 @@ async function entryOf(
 }
 
 async function fileOf(
-  tree: TaskTree,
+  { tree, omit }: Walk,
   { path, found }: Visit,
   modifiedAt: number,
 ): Promise<ArchiveEntry | undefined> {
   // Logs are packed without their holes, which invalidates the recorded offsets.
   if (path === logOrderName && hasHole(tree.root)) return undefined;
-  const hole = holeAt(tree.root, path);
   const file = await openVisited(tree, path);
   if (file?.kind !== "file") return undefined;
-  const isCut = hole !== undefined && hole.to <= file.sizeBytes;
-  const { sizeBytes, read } = isCut ? logRest(file, 0, hole) : file;
+  const { sizeBytes, read } = packedFile(tree.root, path, file, omit);
   // Blanket's own files, such as the logs, are private only to the node.
   const access = accessOf(isReservedPath(path) ? found.mode | 0o044 : found.mode);
   return { kind: "file", path, sizeBytes, modifiedAt, read, ...access };

@@ -10,6 +10,7 @@ import { historyName } from "../../core/resources/history.ts";
 import type { Files, StagedCopy } from "../../ports/files.ts";
 import { diskFault } from "./fault.ts";
 import { exists, hasLiveLog, historyPath, omissionsPath } from "./live-files.ts";
+import { restoreHoles } from "./log-reading.ts";
 import { fileAt } from "./logs.ts";
 import { removeTree } from "./remove-tree.ts";
 import type { TaskDirectories } from "./task-directories.ts";
@@ -49,7 +50,7 @@ export function createDiskCopies(results: string, directories: TaskDirectories):
 
   async function stage(archive: AsyncIterable<Uint8Array>, path: string): Promise<StagedCopy> {
     const { unpackArchive } = await import("../../archive/unpack.ts");
-    const { omissions } = await unpackArchive(archive, path);
+    const omissions = await restoreHoles(path, (await unpackArchive(archive, path)).omissions);
     await syncTree(Buffer.from(path));
     async function place(id: TaskId, attempt: number): Promise<void> {
       const target = await directories.makeRoomForCopy(id, attempt);

@@ -6,7 +6,6 @@ import { limits } from "../../core/limits.ts";
 import { logName } from "../../core/log/live.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
-import type { LogStream } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
@@ -19,7 +18,8 @@ import { openWithItems } from "./item-files.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
 import { exists } from "./live-files.ts";
 import { readHole, trimLogs } from "./log-holes.ts";
-import { appendPart, logPlaces, logSize, readPart, readProgressLine } from "./logs.ts";
+import { readLog } from "./log-reading.ts";
+import { appendPart, logSize, readProgressLine } from "./logs.ts";
 import { createMakePrivate } from "./make-private.ts";
 import { createOrderNotes } from "./order-notes.ts";
 import { handOver, type TaskOwner } from "./other-user.ts";
@@ -94,7 +94,7 @@ export function createDiskFiles(
     async trimLogs(id, bytesMax, attempt, hasEnded = false) {
       // Short logs are checked synchronously, so many calls in a row would block the event loop.
       await nextTurn();
-      await trimLogs(directories.pathOf(id, attempt), bytesMax, hasEnded);
+      return trimLogs(directories.pathOf(id, attempt), bytesMax, hasEnded);
     },
     noteLogOrder: (id) => noteOrder(directories.pathOf(id)),
     appendUsage: (id, attempt, point) => appendUsage(directories.pathOf(id, attempt), point),
@@ -167,17 +167,4 @@ function outputAccess(
     },
     pathExists,
   };
-}
-
-async function readLog(
-  directory: string,
-  stream: LogStream,
-  offset: number,
-  bytesMax: number,
-): Promise<Uint8Array> {
-  const bytes = await readPart(logPlaces(directory, stream), offset, bytesMax);
-  // Check for a hole after the read, because it may have been punched during the read.
-  const hole = readHole(directory, stream);
-  if (hole === undefined || offset >= hole.to) return bytes;
-  return bytes.subarray(0, Math.max(0, hole.from - offset));
 }

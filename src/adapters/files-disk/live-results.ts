@@ -1,17 +1,18 @@
 import { posix } from "node:path";
 
 import type { ArchiveEntry } from "../../archive/entry.ts";
+import type { Omission } from "../../archive/omissions.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { livePath, logName, logStreams } from "../../core/log/live.ts";
+import { livePath, logName, logStreams, streamOfLog } from "../../core/log/live.ts";
 import { logOrderName } from "../../core/log/order.ts";
-import { logRest } from "../../core/log/rest.ts";
 import { manifestPrefix } from "../../core/pack/report.ts";
 import { historyName } from "../../core/resources/history.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultFile, ResultNode } from "../../ports/files.ts";
 import { placesOf } from "./live-files.ts";
-import { hasHole, holeAt } from "./log-holes.ts";
+import { hasHole } from "./log-holes.ts";
+import { guardedLog, packedFile } from "./log-reading.ts";
 import { fileAt, readPart } from "./logs.ts";
 import { openResult } from "./open-result.ts";
 
@@ -27,8 +28,7 @@ export async function openWithLiveFiles(
 ): Promise<ResultNode | undefined> {
   const name = path.split("/").includes("..") ? path : posix.normalize(path);
   if (isManifest(name)) return undefined;
-  if (namesWithHistory.includes(name))
-    return openLive(directory, name) ?? openResult(directory, path);
+  if (namesWithHistory.includes(name)) return openOwn(directory, name);
   const live = name === "." || name === "./" ? openAllLive(directory) : undefined;
   const node = await openResult(directory, path);
   if (live === undefined || node?.kind === "file") return node;
@@ -43,19 +43,24 @@ export async function openWithLiveFiles(
   return { ...node, kind: "directory", entries };
 }
 
+async function openOwn(directory: string, name: string): Promise<ResultNode | undefined> {
+  const node = openLive(directory, name) ?? (await openResult(directory, name));
+  const stream = streamOfLog(name);
+  return stream && node?.kind === "file" ? guardedLog(directory, stream, node) : node;
+}
+
 /** Adds the live files of a running attempt to the entries of its directory. */
 export async function* withLiveEntries(
   directory: string,
   entries: AsyncIterable<ArchiveEntry>,
+  omit: (omission: Omission) => void,
   withHistory = false,
 ): AsyncGenerator<ArchiveEntry> {
   const live = openAllLive(directory, withHistory ? namesWithHistory : servedNames);
   for (const [path, file] of live) {
     // Logs are packed without their holes, which invalidates the recorded offsets.
     if (path === logOrderName && hasHole(directory)) continue;
-    const hole = holeAt(directory, path);
-    const isCut = hole !== undefined && hole.to <= file.sizeBytes;
-    const { sizeBytes, read } = isCut ? logRest(file, 0, hole) : file;
+    const { sizeBytes, read } = packedFile(directory, path, file, omit);
     yield { kind: "file", path, sizeBytes, isExecutable: false, modifiedAt: file.modifiedAt, read };
   }
   for await (const entry of entries) {

@@ -1,14 +1,19 @@
 import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { closeSync, constants, readlinkSync } from "node:fs";
-import { rename, rm, symlink } from "node:fs/promises";
+import { closeSync, constants, createReadStream, createWriteStream, readlinkSync } from "node:fs";
+import { rename, rm, stat, symlink, truncate, utimes } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
 
+import { limits } from "../../core/limits.ts";
 import { holeFor, leftBytes, type LogHole, shareBeside } from "../../core/log/hole.ts";
-import { logName, logStreams } from "../../core/log/live.ts";
+import { logName, logStreams, streamOfLog } from "../../core/log/live.ts";
+import { holeLine } from "../../core/log/rest.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { diskFault } from "./fault.ts";
 import { exists, holeMarkName, moveNotesIn, notePath, placesOf } from "./live-files.ts";
-import { logPlaces, logSize, openFirst } from "./logs.ts";
+import { afterToken } from "./log-tokens.ts";
+import { logPlaces, logSize, openFirst, readPart } from "./logs.ts";
 
 /**
  * The byte range of a log's hole is stored as the target of a symbolic link next to the log,
@@ -25,7 +30,7 @@ export function readHole(directory: string, stream: LogStream): LogHole | undefi
 
 /** Returns the hole if `path`, relative to the task's directory, is a log that has one. */
 export function holeAt(directory: string, path: string): LogHole | undefined {
-  const stream = logStreams.find((one) => logName(one) === path);
+  const stream = streamOfLog(path);
   return stream === undefined ? undefined : readHole(directory, stream);
 }
 
@@ -57,27 +62,30 @@ function readMark(directory: string, stream: LogStream): LogHole | undefined {
 }
 
 /**
- * Drops the middle of the logs if together they exceed `bytesMax`.
+ * Drops the middle of the logs if together they exceed `bytesMax`, and returns their full size.
  * @throws STORE_UNAVAILABLE if the file system cannot punch holes
  */
 export async function trimLogs(
   directory: string,
   bytesMax: number,
   hasEnded: boolean,
-): Promise<void> {
+): Promise<number> {
   // This runs once for every attempt, so the usual case makes as few system calls as possible.
   const sizes = logStreams.map((stream) => logSize(directory, stream, hasEnded));
+  const totalBytes = sizes.reduce((sum, size) => sum + size);
   // A single short log has no hole and no order, and a stale mark matters only if it can grow.
-  if (hasEnded && sizes.includes(0) && Math.max(...sizes) <= bytesMax / 2) return;
+  if (hasEnded && sizes.includes(0) && totalBytes <= Math.min(bytesMax, limits.logBytesMaxMin) / 2)
+    return totalBytes;
   const hasMark = logStreams.some((stream) => readMark(directory, stream) !== undefined);
   if (hasMark || sizes.every((size) => size > 0)) moveNotesIn(directory);
   if (hasMark) for (const stream of logStreams) await dropStaleMark(directory, stream);
   const [out, err] = logStreams.map((stream, index) =>
     leftBytes(sizes[index] ?? 0, hasMark ? readHole(directory, stream) : undefined),
   );
-  if ((out ?? 0) + (err ?? 0) <= bytesMax) return;
+  if ((out ?? 0) + (err ?? 0) <= bytesMax) return totalBytes;
   await trimLog(directory, "stdout", shareBeside(err ?? 0, bytesMax));
   await trimLog(directory, "stderr", shareBeside(out ?? 0, bytesMax));
+  return totalBytes;
 }
 
 /** Must run before the log grows past the stale hole, which would then hide new output. */
@@ -88,10 +96,11 @@ async function dropStaleMark(directory: string, stream: LogStream): Promise<void
 
 async function trimLog(directory: string, stream: LogStream, bytesMax: number): Promise<void> {
   const before = readHole(directory, stream);
-  const hole = holeFor(logSize(directory, stream), before, bytesMax);
-  if (hole === undefined) return;
+  const needed = holeFor(logSize(directory, stream), before, bytesMax);
+  if (needed === undefined) return;
   const path = markPath(directory, stream);
   const places = logPlaces(directory, stream);
+  const hole = { ...needed, to: await afterToken(places, needed.to) };
   try {
     // Write the marker first, so a reader that sees zeros also sees the hole.
     await mark(path, hole);
@@ -100,6 +109,32 @@ async function trimLog(directory: string, stream: LogStream, bytesMax: number): 
     await (before === undefined ? rm(path, { force: true }) : mark(path, before));
     throw diskFault(error, places[1]);
   }
+}
+
+/**
+ * Gives a log that was unpacked from a tarball its hole again, in place of the marker line. Its
+ * readers then know of the cut, and see the offsets of the original.
+ */
+export async function restoreHole(
+  directory: string,
+  stream: LogStream,
+  hole: LogHole,
+): Promise<void> {
+  const path = `${directory}/${logName(stream)}`;
+  const line = Buffer.from(holeLine(hole));
+  // An imported tarball can claim anything.
+  if (!line.equals(await readPart([path], hole.from, line.length))) return;
+  const tail = `${path}.${randomUUID()}`;
+  await pipeline(
+    createReadStream(path, { start: hole.from + line.length }),
+    createWriteStream(tail, { flags: "wx" }),
+  );
+  const { atime, mtime } = await stat(path);
+  await truncate(path, hole.from);
+  await pipeline(createReadStream(tail), createWriteStream(path, { flags: "r+", start: hole.to }));
+  await rm(tail);
+  await utimes(path, atime, mtime);
+  await mark(`${directory}/${holeMarkName(stream)}`, hole);
 }
 
 async function mark(path: string, { from, to }: LogHole): Promise<void> {

@@ -25,6 +25,7 @@ import type { Donors } from "./inputs/share-inputs.ts";
 import { openItemTree, withItemLogs } from "./item-files.ts";
 import { exists, hasLiveLog, inputListPath, omissionsPath } from "./live-files.ts";
 import { withLiveEntries } from "./live-results.ts";
+import { restoreHoles } from "./log-reading.ts";
 import { tarBytesOf } from "./tar-bytes.ts";
 import type { TaskDirectories } from "./task-directories.ts";
 import { createTaskTree } from "./task-tree.ts";
@@ -49,6 +50,8 @@ export function createPacking(
       const note = omissionsPath(path);
       const notCopied = parseOmissions((await ifExists(note, readFile(note, "utf8"))) ?? "");
       if (notCopied !== undefined) addOmissions(omitted, notCopied, part);
+      for (const [name, reason] of part.lacks ?? [])
+        omitted.add({ path: name, reason, isLoss: true });
       const entries = await entriesOf(path, part, omitted.add);
       yield* skipBytes(
         packArchive(entries, () => logged(log, id, omitted.result())),
@@ -89,7 +92,9 @@ export function createPacking(
       const { readBoundedTarball } = await import("../../archive/bounded.ts");
       const path = directories.pathOf(id);
       try {
-        await unpackEntries(readBoundedTarball(archive, quota), path, { isStrict: true });
+        const entries = readBoundedTarball(archive, quota);
+        const { omissions } = await unpackEntries(entries, path, { isStrict: true });
+        await restoreHoles(path, omissions);
       } catch (error) {
         throw diskFault(error, path);
       }
@@ -134,7 +139,7 @@ async function entriesOf(
   const entries = archiveEntries({ ...walk, omit, whyExcluded: exclusionsOf(walk.tree, part) });
   return part.item
     ? withItemLogs(directory, part.item, entries)
-    : withLiveEntries(directory, entries, part.withHistory);
+    : withLiveEntries(directory, entries, omit, part.withHistory);
 }
 
 /** An item lacks only what its own directory or the inputs lack, if the list says where that is. */

@@ -31,7 +31,9 @@ export function formatLogEvent(event: LogEvent | LogByteEvent, choice: LogChoice
     case "line": {
       const id = formatLogPosition(event.position, choice);
       const line = { id, data: event.text };
-      return formatEvent(choice === "both" ? { ...line, name: event.stream } : line);
+      // A reader that does not know the field ignores it, and gets the marker as a line.
+      const loss = event.loss ? `loss: ${JSON.stringify(event.loss)}\n` : "";
+      return loss + formatEvent(choice === "both" ? { ...line, name: event.stream } : line);
     }
     case "bytes": {
       const { buffer, byteOffset, length } = event.bytes;
@@ -49,8 +51,10 @@ export function formatLogEvent(event: LogEvent | LogByteEvent, choice: LogChoice
     }
     case "idle":
       return heartbeat;
-    case "end":
-      return formatEvent({ name: "end", data: JSON.stringify({ state: event.state }) });
+    case "end": {
+      const { state, losses } = event;
+      return formatEvent({ name: "end", data: JSON.stringify({ state, losses }) });
+    }
   }
 }
 

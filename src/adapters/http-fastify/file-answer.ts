@@ -3,6 +3,7 @@ import { Readable } from "node:stream";
 import type { FastifyReply } from "fastify";
 
 import { BlanketError } from "../../core/errors.ts";
+import { logLossesHeader } from "../../core/log/loss.ts";
 import type { ResultFile } from "../../ports/files.ts";
 import { fileType, textType } from "./file-type.ts";
 import type { Hold } from "./hold.ts";
@@ -54,6 +55,7 @@ export function sendFile(
   reply.type(type);
   reply.header("content-disposition", disposition(isDownload, name));
   reply.header("accept-ranges", "bytes");
+  if (node.losses) reply.header(logLossesHeader, JSON.stringify(node.losses));
   const isSame = validate(reply, node);
   const range = isSame ? reply.request.headers.range : undefined;
   const part = partOf(reply, node.sizeBytes, file.offset, range);

@@ -11,6 +11,7 @@ import { unshownName } from "../../core/file-name.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
 import { endWithoutReaders, print } from "../terminal/terminal.ts";
+import { reportLosses } from "./print-output.ts";
 import { untilStopped } from "./save.ts";
 import { createObserver } from "./transfer-progress.ts";
 
@@ -48,6 +49,7 @@ export async function getFile(
         throw withCommandHint(error, id, attempt);
       });
     sizeBytes = bytes?.sizeBytes ?? 0;
+    reportLosses(bytes?.losses ?? []);
     if (bytes !== undefined) return resuming(bytes, sizeBytes, bytes.rest, observer);
     const advice = `that is a directory; download all files with \`blanket get ${shortId(id)}\``;
     throw invalidFlag("--file", file, advice);

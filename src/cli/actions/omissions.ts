@@ -1,4 +1,4 @@
-import type { Omissions } from "../../archive/omissions.ts";
+import { isLogLoss, type Omissions } from "../../archive/omissions.ts";
 import { refuseLosses } from "../../client/files/download.ts";
 import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -8,7 +8,8 @@ import { say } from "../terminal/terminal.ts";
 export function sayOmissions(source: string, omissions: Omissions | undefined): void {
   if (omissions === undefined) return;
   const { named, count } = omissions;
-  for (const { path, reason } of named) say(harmless(`${source}: left out ${path}: ${reason}`));
+  for (const one of named)
+    say(harmless(`${source}: ${isLogLoss(one) ? "" : "left out "}${one.path}: ${one.reason}`));
   if (count > named.length) say(`${source}: left out ${countText(count - named.length)} more`);
 }
 

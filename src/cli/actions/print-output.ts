@@ -1,28 +1,33 @@
-import type { LogItem, OutputItem } from "../../client/log.ts";
+import { type LogItem, lossesOf, type OutputItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
 import { limits } from "../../core/limits.ts";
+import { type LogLoss, logLossText } from "../../core/log/loss.ts";
+import { holeLine } from "../../core/log/rest.ts";
 import { shortId } from "../present/short-id.ts";
+import { exitCode } from "../terminal/exit-codes.ts";
 import { print, say } from "../terminal/terminal.ts";
 
 /**
- * Writes a task's output unchanged, and reports cuts on stderr. Resolves once it is written,
- * because both streams may share one pipe and must stay in order.
+ * Writes a task's output unchanged, with a marker line in place of a cut. Resolves once it is
+ * written, because both streams may share one pipe and must stay in order.
  */
 export async function printOutput(item: OutputItem, choice: LogChoice): Promise<void> {
-  if (item.kind === "end") return;
-  if (item.kind === "cut") {
-    const missing = `blanket: ${item.sizeBytes} bytes of ${item.stream} are missing here`;
-    return say(
-      item.isTailOnly
-        ? `${missing}, because only the end of the log is available.`
-        : `\n${missing}, because the log exceeded the node's log_bytes_max.`,
-    );
+  if (item.kind !== "end") {
+    // If only stderr was requested, it is the command's data and goes to stdout.
+    const target = process[choice === "both" ? item.stream : "stdout"];
+    const bytes =
+      item.kind === "cut" ? holeLine({ ...item, from: 0, to: item.sizeBytes }) : item.bytes;
+    await new Promise((resolve) => {
+      target.write(bytes, resolve);
+    });
   }
-  // If only stderr was requested, it is the command's data and goes to stdout.
-  const target = process[choice === "both" ? item.stream : "stdout"];
-  await new Promise((resolve) => {
-    target.write(item.bytes, resolve);
-  });
+  reportLosses(lossesOf(item));
+}
+
+/** Names the output that is missing. The command goes on, and fails in the end. */
+export function reportLosses(losses: readonly LogLoss[]): void {
+  for (const loss of losses) say(`blanket: ${logLossText(loss)}.`);
+  if (losses.length > 0) process.exitCode = exitCode("LOG_INCOMPLETE");
 }
 
 /** Prints once, although each stream is a request of its own. */
@@ -43,9 +48,10 @@ export async function printJsonLines(
   fields: object = {},
 ): Promise<void> {
   for await (const item of items) {
+    reportLosses(lossesOf(item));
     if (item.kind === "end") return;
     // Server-sent events deliver a CR as LF. A log line never contains LF, so convert it back.
     const text = item.text.replaceAll("\n", "\r");
-    await print(`${JSON.stringify({ stream: item.stream, text, ...fields })}\n`);
+    await print(`${JSON.stringify({ stream: item.stream, text, loss: item.loss, ...fields })}\n`);
   }
 }

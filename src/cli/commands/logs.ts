@@ -3,10 +3,16 @@ import type { LogOptions } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { type LogLoss, logLossText } from "../../core/log/loss.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { mergedLogs } from "../actions/merged-logs.ts";
-import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
+import {
+  printJsonLines,
+  printOutput,
+  reportLosses,
+  tailOnlyNotice,
+} from "../actions/print-output.ts";
 import { refusePrivate } from "../actions/task-ids.ts";
 import { followTask } from "../actions/wait-for-task.ts";
 import { Command } from "../command.ts";
@@ -50,7 +56,7 @@ const logsFlags = {
 export class Logs extends Command {
   static override summary = "Print a task's output, or search that of many.";
   static override description =
-    "For a group, it prints each member's output in turn, in the order of the items or steps. A header for each member goes to stderr, so stdout has only the output. --tail applies to each member, and --json adds the member's `id`, `step`, `index` and `item`.\n\nWith --grep and no id, it searches the latest attempt of all tasks that match the filter flags, including the members of groups. Each node searches its own logs. A match is printed as TASK:STREAM:LINE:TEXT. The exit code is 1 if a log could not be searched in full, and otherwise 0, even without a match.";
+    "If the output that you asked for was cut or deleted, it says so and exits with 1.\n\nFor a group, it prints each member's output in turn, in the order of the items or steps. A header for each member goes to stderr, so stdout has only the output. --tail applies to each member, and --json adds the member's `id`, `step`, `index` and `item`.\n\nWith --grep and no id, it searches the latest attempt of all tasks that match the filter flags, including the members of groups. Each node searches its own logs. A match is printed as TASK:STREAM:LINE:TEXT. The exit code is 1 if a log could not be searched in full, and otherwise 0, even without a match.";
   static override examples = [
     "blanket logs 0e4f",
     "blanket logs --tail 20 0e4f",
@@ -118,19 +124,25 @@ async function printLog(
   id: string,
   { stream, attempt, onTailOnly }: LogOptions,
 ): Promise<void> {
-  const read = (one: LogStream) => client.readLog(id, one, attempt, onTailOnly);
-  if (stream !== "both") {
+  // Both streams can report the same unwritten output.
+  const losses = new Map<string, LogLoss>();
+  async function* read(one: LogStream): AsyncGenerator<Uint8Array> {
+    try {
+      yield* await client.readLog(id, one, attempt, onTailOnly);
+    } catch (error) {
+      if (!(error instanceof BlanketError && "losses" in error.details)) throw error;
+      for (const loss of error.details["losses"] as LogLoss[]) losses.set(logLossText(loss), loss);
+    }
+  }
+  if (stream === "both") {
+    const order = await client.logOrder(id, attempt);
+    for await (const part of mergedLogs(order, async (one) => read(one)))
+      await printOutput({ kind: "bytes", ...part }, stream);
+  } else {
     // If only stderr was requested, it is the command's data and goes to stdout.
-    for await (const bytes of await read(stream)) await print(bytes);
-    return;
+    for await (const bytes of read(stream)) await print(bytes);
   }
-  const order = await client.logOrder(id, attempt);
-  for await (const part of mergedLogs(order, read)) {
-    // Wait for each write to keep the order, because both streams may share one pipe.
-    await new Promise((resolve) => {
-      process[part.stream].write(part.bytes, resolve);
-    });
-  }
+  reportLosses([...losses.values()]);
 }
 
 function readTail(text: string | undefined): number | undefined {

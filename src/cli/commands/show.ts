@@ -1,4 +1,7 @@
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
+import { isAboutMember } from "../../client/follow/members.ts";
+import type { LogLoss } from "../../core/log/loss.ts";
 import { isSubmittedType, submittedFilePath } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -47,19 +50,25 @@ export class Show extends Command {
     if (flags.graph) return print(await graphOf(client, args.id));
     const task = await client.task(await resolveRun(client, args.id));
     if (flags.toml) return printFile(client, task);
-    const [live, open] = await Promise.all([
+    const [live, open, logLosses] = await Promise.all([
       fetchLiveUsage(client, [task]),
       fetchCommands(client, task),
+      fetchLogLosses(client, task),
     ]);
     if (flags.json) {
       const usage = liveUsageOf(task, live.tasks);
       const commands = open?.commands ?? [];
       return print(
-        asJson({ ...task, ...(usage && { usage }), ...(commands.length > 0 && { commands }) }),
+        asJson({
+          ...task,
+          ...(usage && { usage }),
+          ...(commands.length > 0 && { commands }),
+          ...(logLosses.length > 0 && { logLosses }),
+        }),
       );
     }
     const screen = { ...readScreen(process.env), now: Date.now() };
-    await printColoured(renderTask(task, screen, live, open));
+    await printColoured(renderTask(task, screen, live, open, logLosses));
     if (task.group && !task.private) await printColoured(await describeGroup(client, task, screen));
   }
 }
@@ -68,6 +77,19 @@ export class Show extends Command {
 async function fetchCommands(client: Client, task: TaskView) {
   if (task.private || task.group || task.node === null) return undefined;
   return client.commandsInTask(task.id);
+}
+
+/** Empty too if the log's node is away or busy, or if the called node lacks the route. */
+async function fetchLogLosses(client: Client, task: TaskView): Promise<readonly LogLoss[]> {
+  if (task.private || task.group || task.startedAt === null) return [];
+  return client.logLosses(task.id).catch((error: unknown) => {
+    if (
+      isAboutMember(error) ||
+      hasCode(error, "ROUTE_UNKNOWN", "NODE_SYNCING", "STORE_UNAVAILABLE", "SCOPE_EXCEEDED")
+    )
+      return [];
+    throw error;
+  });
 }
 
 async function printFile(client: Client, task: TaskView): Promise<void> {

@@ -3,6 +3,7 @@ import { type Selection, visitMembers, readMember } from "../../client/follow/fo
 import { untilEnded, type Leaf } from "../../client/follow/members.ts";
 import { bytesOf, inLines, outputOf, selectOutput } from "../../client/follow/pack-items.ts";
 import type { LogOptions, LogItem } from "../../client/log.ts";
+import { lossOfCut } from "../../core/log/loss.ts";
 import { isFinal, statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -90,7 +91,8 @@ async function* itemLines(leaf: Leaf, options: GroupLogOptions): AsyncGenerator<
     const text = Buffer.from(bytesOf(line))
       .toString()
       .replace(/\r?\n$/, "");
-    yield { kind: "line", stream: line.stream, text };
+    const loss = line.kind === "cut" && { loss: lossOfCut(line) };
+    yield { kind: "line", stream: line.stream, text, ...loss };
   }
 }
 

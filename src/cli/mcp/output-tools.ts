@@ -6,6 +6,7 @@ import { orStoredOutputs } from "../../client/files/stored-outputs.ts";
 import type { OutputItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
 import { limits } from "../../core/limits.ts";
+import { logLossText } from "../../core/log/loss.ts";
 import type { LogMatch } from "../../core/log/search.ts";
 import { refusePrivate } from "../actions/task-ids.ts";
 import { gapText, matchText, searchLogs, tasksIn } from "../search/search-logs.ts";
@@ -82,7 +83,10 @@ async function readLines(output: AsyncIterable<OutputItem>, count: number): Prom
   const open = { stdout: { text: "" }, stderr: { text: "" } };
   let lines: { text: string }[] = [];
   for await (const item of output) {
-    if (item.kind === "end") continue;
+    if (item.kind === "end") {
+      for (const loss of item.losses ?? []) lines.push({ text: `[cut: ${logLossText(loss)}]\n` });
+      continue;
+    }
     const written =
       item.kind === "cut"
         ? `\n[cut: ${gapText(item)}]\n`
@@ -134,7 +138,8 @@ export const files: Tool<OfAttempt & { path?: string; offset?: number }> = {
     if (group) refuse(`${id} is a group; call list with group for its members.`);
     return orStoredOutputs(true, async (outputs) => {
       const file = await client.resultFile(id, path, attempt, outputs, item);
-      if (file !== undefined) return readPart(file, offset);
+      const gaps = file?.losses.map((loss) => `[incomplete: ${logLossText(loss)}]\n`) ?? [];
+      if (file !== undefined) return gaps.join("") + (await readPart(file, offset));
       const { entries, isCut } = await client.resultDirectory(id, path, attempt, outputs, item);
       const lines = entries.slice(offset).map(compact);
       if (isCut) lines.push(`[cut: the node lists only ${entries.length} entries]`);

@@ -1,4 +1,5 @@
 import { limits } from "../../core/limits.ts";
+import { type LogLoss, logLossText } from "../../core/log/loss.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
 import { shownVariables } from "../../core/schedule/cron-wrapper.ts";
 import { shownLabels } from "../../core/schedule/imported.ts";
@@ -34,12 +35,14 @@ export function renderTask(
   { now, colour, isTerminal }: Omit<Screen, "columns"> & { readonly now: number },
   live?: UsageView,
   open?: OpenCommandsView,
+  logLosses: readonly LogLoss[] = [],
 ): string {
   const rows: readonly Row[] = [
     ["id", task.id],
     ["type", task.type],
     ["state", stateText(task, now, colour)],
     ...(task.private ? publicRows(task, now) : detailRows(task, now, live, open)),
+    ...(task.private ? [] : logRows(task, logLosses)),
   ];
   const width = rows.reduce((most, [label]) => Math.max(most, label.length), 0);
   let last = "";
@@ -101,8 +104,13 @@ function detailRows(
     ...resultRows(task),
     ...(task.resultDir === "" ? [] : [["results", task.resultDir] as const]),
     ...copyRows(task),
-    ["log", `blanket logs ${shortId(task.id)}`],
   ];
+}
+
+function logRows({ id }: TaskView, losses: readonly LogLoss[]): readonly Row[] {
+  const isGone = losses.some(({ cause, stream }) => cause === "deleted" && stream === undefined);
+  const lines = [...(isGone ? [] : [`blanket logs ${shortId(id)}`]), ...losses.map(logLossText)];
+  return lines.map((line) => ["log", line]);
 }
 
 function stateText(task: TaskView, now: number, colour: boolean): string {

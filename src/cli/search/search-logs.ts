@@ -9,6 +9,7 @@ import { bytesText } from "../../core/bytes.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { logStreams } from "../../core/log/live.ts";
+import { logLossText } from "../../core/log/loss.ts";
 import { type LogFinding, type LogGap, type LogMatch, searchLog } from "../../core/log/search.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Filter } from "../flags/filter.ts";
@@ -139,7 +140,9 @@ async function* searchTask(
     ({ task, kind: "problem", text: `could not search ${what}${label(task)}: ${why}` }) as const;
   try {
     for await (const found of findings) {
-      yield found.kind === "match" ? { ...found, task } : problem("all of ", gapText(found));
+      if (found.kind === "match") yield { ...found, task };
+      else
+        yield problem("all of ", found.kind === "cut" ? gapText(found) : `${logLossText(found)}.`);
     }
   } catch (error) {
     if (!hasCode(error, "DOWNLOAD_FAILED") && !isAboutMember(error)) throw error;

@@ -12,7 +12,8 @@ export function reportFailure(error: unknown): number {
   const stack = process.env["DEBUG"] ? `${masked(stackOf(error))}\n` : "";
   const text = `blanket: ${harmless(masked(known.message))}\n${stack}`;
   process.stderr.write(process.stderr.isTTY ? escaped(text) : text);
-  return exitCode(known.code);
+  // A deleted log is lost output, and no unknown name.
+  return exitCode("losses" in known.details ? "LOG_INCOMPLETE" : known.code);
 }
 
 function toBlanketError(error: unknown): BlanketError {

@@ -3,7 +3,12 @@ import { join } from "node:path";
 
 import { whyUnsavable } from "../../archive/local-name.ts";
 import { whyUnusable } from "../../archive/make-directory.ts";
-import { createOmissionList, type OmissionList, type Omissions } from "../../archive/omissions.ts";
+import {
+  createOmissionList,
+  isLogLoss,
+  type OmissionList,
+  type Omissions,
+} from "../../archive/omissions.ts";
 import type { TarEntry } from "../../archive/read-tar.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -293,7 +298,9 @@ export async function findStep(
   throw invalidFlag("--step", path.join("/"), `${name} is an array, so pass --step ${name}`);
 }
 
-export function lossText({ lost }: Omissions): string {
+export function lossText({ lost, named }: Omissions): string {
+  if (named.filter(isLogLoss).length === lost)
+    return `${countText(lost)} ${lost === 1 ? "log lacks" : "logs lack"} some output`;
   return `${countText(lost)} ${lost === 1 ? "file or directory was" : "files or directories were"} left out`;
 }
 

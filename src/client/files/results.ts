@@ -1,9 +1,11 @@
 import { BlanketError } from "../../core/errors.ts";
 import { encodedName } from "../../core/file-name.ts";
+import type { LogLoss } from "../../core/log/loss.ts";
 import type { LogFinding } from "../../core/log/search.ts";
 import type { ArchiveQuery } from "../../core/task/results.ts";
 import { type Answer, endpoint } from "../api/endpoint.ts";
 import type { Http } from "../http.ts";
+import { statedLosses } from "../log.ts";
 import { checkExclude } from "./exclude.ts";
 import { findInLog, type SearchOptions } from "./search-log.ts";
 
@@ -17,6 +19,8 @@ export interface FetchedArchive {
 
 export interface FetchedFile extends AsyncIterable<Uint8Array> {
   readonly sizeBytes: number;
+  /** The output that the file lacks, if it is a log. */
+  readonly losses: readonly LogLoss[];
   /** Downloads the same version from `offset`. @throws TASK_CHANGED if the file has changed */
   rest(offset: number): Promise<AsyncIterable<Uint8Array>>;
 }
@@ -76,7 +80,11 @@ export function resultRequests(http: Http): ResultRequests {
           ...timeoutFrom(offset),
           headers: { range: `bytes=${offset}-`, "if-match": etag },
         });
-      return Object.assign(answer, { sizeBytes: Number(length), rest });
+      return Object.assign(answer, {
+        sizeBytes: Number(length),
+        losses: statedLosses(answer),
+        rest,
+      });
     },
     async resultDirectory(id, path, attempt, outputs, item) {
       const answer = await http.open(resultEndpoint(id, path, attempt, outputs, item));

@@ -1,16 +1,18 @@
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { createOmissionList } from "../../archive/omissions.ts";
+import { createOmissionList, type Omissions } from "../../archive/omissions.ts";
 import type { TarEntry } from "../../archive/read-tar.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
-import { logName, logStreams } from "../../core/log/live.ts";
+import { logName, logStreams, streamOfLog } from "../../core/log/live.ts";
+import { type LogLoss, logLossText } from "../../core/log/loss.ts";
 import { inEachFolder } from "../../core/output/exclude.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Observer } from "../api/observer.ts";
 import type { Leaf, OutputSource } from "../follow/members.ts";
 import { bytesOf, outputOf } from "../follow/pack-items.ts";
+import { lossesOf } from "../log.ts";
 import { withoutExcluded } from "./exclude.ts";
 import { fetchForDirectory } from "./fetch.ts";
 import type { ResultRequests } from "./results.ts";
@@ -58,7 +60,7 @@ export async function savePack(
   const saved = { ...(await saveDirectory(ask, staging, wanted, ofItems, folderOf)) };
   await moveFolders(staging, directory);
   const omitted = createOmissionList();
-  if (saved.omissions) omitted.addAll(saved.omissions);
+  if (saved.omissions) omitted.addAll(withoutLogs(saved.omissions));
   for (const [folder, leaf] of folders) {
     if (isStored && leaf.task.state !== "SUCCESS") {
       const reason = "it did not succeed, and no reachable node has its directory";
@@ -67,7 +69,10 @@ export async function savePack(
     }
     await mkdir(join(directory, folder), { recursive: true });
     for (const stream of outputs ? [] : logStreams) {
-      saved.bytes += await saveLog(client, leaf, stream, join(directory, folder, logName(stream)));
+      const path = `${folder}/${logName(stream)}`;
+      const { sizeBytes, losses } = await saveLog(client, leaf, stream, join(directory, path));
+      for (const loss of losses) omitted.add({ path, reason: logLossText(loss), isLoss: true });
+      saved.bytes += sizeBytes;
       saved.files += 1;
     }
   }
@@ -75,11 +80,19 @@ export async function savePack(
   return { ...saved, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
 }
 
-/** Returns the size of the file. */
+/** The pack's own logs are not saved, and each item's log reports its own losses. */
+function withoutLogs({ count, lost, named }: Omissions): Omissions {
+  const others = named.filter(({ path, isLoss }) => !isLoss || streamOfLog(path) === undefined);
+  const logs = named.length - others.length;
+  return { count: count - logs, lost: lost - logs, named: others };
+}
+
 async function saveLog(client: OutputSource, leaf: Leaf, stream: LogStream, path: string) {
   let sizeBytes = 0;
+  const losses: LogLoss[] = [];
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for await (const piece of outputOf(client, leaf, { stream, follow: false })) {
+      losses.push(...lossesOf(piece));
       if (piece.kind === "end") continue;
       const isCut = piece.kind === "cut";
       // As in the tarball of a task, the marker starts a line.
@@ -91,5 +104,5 @@ async function saveLog(client: OutputSource, leaf: Leaf, stream: LogStream, path
   // The item may have left a link of that name.
   await rm(path, { force: true, recursive: true });
   await writeFile(path, chunks());
-  return sizeBytes;
+  return { sizeBytes, losses };
 }

@@ -23,7 +23,7 @@ async function* findingsOf(answer: AsyncIterable<string>): AsyncGenerator<LogFin
   let cause: unknown;
   try {
     for await (const { name, data } of readEvents(answer)) {
-      if (name === "match" || name === "cut")
+      if (name === "match" || name === "cut" || name === "loss")
         yield { ...JSON.parse(data), kind: name } as LogFinding;
       isComplete ||= name === "end";
     }

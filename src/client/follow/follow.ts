@@ -3,13 +3,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { BlanketError } from "../../core/errors.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { logIncomplete, type LogLoss, logLossText } from "../../core/log/loss.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
 import type { Observer, Notice } from "../api/observer.ts";
 import { hasCode } from "../failures.ts";
-import type { LogOptions } from "../log.ts";
+import { type LogOptions, lossesOf } from "../log.ts";
 import {
   isAboutMember,
   leavesOf,
@@ -60,15 +61,19 @@ export async function followOutput(
     const onAway = () => tell("outage", "waiting for its node, which is unreachable.");
     const onTailOnly = () => tell("skipped", "only the end of the log is available.");
     const log = { stream, tail, signal, onAway, onTailOnly, follow: true };
+    const losses: LogLoss[] = [];
     async function read(): Promise<void> {
       for await (const item of outputOf(client, leaf, log)) {
-        if (item.kind === "cut")
-          tell("skipped", `${item.sizeBytes} bytes of ${item.stream} are missing.`);
+        for (const loss of lossesOf(item)) {
+          losses.push(loss);
+          tell("skipped", `${logLossText(loss)}.`);
+        }
         if (item.kind === "bytes")
           await onOutput({ task, path, stream: item.stream, bytes: item.bytes });
       }
     }
     const failure = await readMember(client, task, signal, read, onAway);
+    if (losses.length > 0) failures.push(logIncomplete(task.id, losses));
     if (failure === undefined) return;
     failures.push(failure);
     tell("skipped", failure.message);

@@ -185,8 +185,8 @@ export const configFileSchema = Type.Object(
       {
         holds: "size",
         description:
-          "Maximum combined size of an attempt's stdout and stderr. Beyond it, the middle of the logs is dropped as they grow.",
-        unset: `\`${limits.logBytesMax}\` (50 MiB)`,
+          "Maximum combined size of an attempt's stdout and stderr. Beyond it, the middle of the logs is dropped as they grow, and commands that read them fail.",
+        unset: "a tenth of the free disk space",
       },
       { minimum: limits.logBytesMaxMin },
     ),

@@ -66,8 +66,8 @@ export interface NodeConfig extends BatchConfigs {
   readonly webUrl: string;
   /** The largest file that is taken with a task. */
   readonly uploadBytesMax: number;
-  /** What the two logs of an attempt may take together. */
-  readonly logBytesMax: number;
+  /** What the two logs of an attempt may take together. By default it follows the disk. */
+  readonly logBytesMax: number | undefined;
   /** For ended tasks whose type says nothing of it. */
   readonly retention: NodeRetention;
   /** Each key replaces what the node detects. */

@@ -72,6 +72,7 @@ export function endOf(fields: Fields, name: string): RunEnd {
     ...(end["signal"] === undefined ? {} : { signal: textOf(end, "signal") }),
     ...(end["reason"] === undefined ? {} : { reason: textOf(end, "reason") }),
     ...(end["isKilled"] === true && { isKilled: true as const }),
+    ...("unwrittenBytes" in end && { unwrittenBytes: countOf(end, "unwrittenBytes") }),
     ...(end["usage"] === undefined ? {} : { usage: usageOf(objectOf(end["usage"], "usage")) }),
   };
   const stated = end["breach"] ?? olderCause({ ...given, state: "ERROR" });

@@ -40,6 +40,7 @@ export const outcome = Type.Object({
   result: Type.Optional(namedTexts),
   outputs: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
   isKilled: Type.Optional(Type.Literal(true)),
+  unwrittenBytes: Type.Optional(count),
   usage: Type.Optional(Type.Object({ cpuMs: count, memoryBytesPeak: count })),
   pack: Type.Optional(
     Type.Object({

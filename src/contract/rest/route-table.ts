@@ -10,6 +10,7 @@ import type * as exportImport from "../routes/export-import.ts";
 import type * as external from "../routes/external.ts";
 import type * as group from "../routes/group.ts";
 import type * as hooks from "../routes/hooks.ts";
+import type * as items from "../routes/items.ts";
 import type * as nodes from "../routes/nodes.ts";
 import type * as operations from "../routes/operations.ts";
 import type * as output from "../routes/output.ts";
@@ -41,6 +42,7 @@ type Modules =
   | typeof external
   | typeof group
   | typeof hooks
+  | typeof items
   | typeof nodes
   | typeof operations
   | typeof output

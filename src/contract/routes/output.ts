@@ -1,17 +1,9 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
+import { logLossCauses } from "../../core/log/loss.ts";
 import type { Route } from "../rest/route.ts";
-import {
-  exampleId,
-  IdParams,
-  ItemIndex,
-  partAnswer,
-  plainBody,
-  RangeHeader,
-  Rfc3339,
-} from "./shared.ts";
-import { Task } from "./task.ts";
+import { IdParams, ItemIndex, partAnswer, plainBody, RangeHeader, Rfc3339 } from "./shared.ts";
 
 /** Output exists only on the nodes that hold it, and only for attempts that exist. */
 const outputErrors = ["FILE_UNKNOWN", "FILES_GONE", "NODE_AWAY", "PEER_UNREACHABLE"] as const;
@@ -19,6 +11,10 @@ const outputErrors = ["FILE_UNKNOWN", "FILES_GONE", "NODE_AWAY", "PEER_UNREACHAB
 const tailOnlyHeader = {
   "X-Blanket-Tail-Only":
     "Set to `true` if only the last 8 KiB of each stream is available, because no reachable node has the whole log.",
+};
+
+const lossesHeader = {
+  "X-Blanket-Log-Losses": "Set if a log lacks some output: a JSON list, as from `log/losses`.",
 };
 
 const attempt = Type.Optional(
@@ -160,7 +156,7 @@ export const rawLog = {
     { additionalProperties: false },
   ),
   answers: { 200: plainBody("text/plain", "The raw log.", "frogs = 5\n") },
-  answerHeaders: tailOnlyHeader,
+  answerHeaders: { ...tailOnlyHeader, ...lossesHeader },
   errors: outputErrors,
 } as const satisfies Route;
 
@@ -186,7 +182,7 @@ export const searchLog = {
   answers: {
     200: plainBody(
       "text/event-stream",
-      "An event stream of `match` and `cut` events. It is complete only if the last event is `end`.",
+      "An event stream of `match`, `cut` and `loss` events. It is complete only if the last event is `end`.",
       'event: match\ndata: {"stream":"stdout","line":1,"text":"frogs = 5","isExcerpt":false}\n\nevent: end\ndata: {}\n\n',
     ),
   },
@@ -210,6 +206,21 @@ export const logOrder = {
     ),
   },
   errors: outputErrors,
+} as const satisfies Route;
+
+export const logLosses = {
+  ...logOrder,
+  path: "/task/:id/log/losses",
+  summary: "List the output that a task's logs lack. The list is empty if they are whole.",
+  answers: {
+    200: Type.Array(
+      Type.Object({
+        cause: Type.Enum([...logLossCauses]),
+        stream: Type.Optional(Type.Enum(["stdout", "stderr"])),
+        sizeBytes: Type.Optional(Type.Integer({ examples: [57_540_608] })),
+      }),
+    ),
+  },
 } as const satisfies Route;
 
 const outputs = Type.Optional(
@@ -325,62 +336,6 @@ export const showResult = {
     200: Type.Union([DirectoryListing, plainBody("*/*", "The file's contents.")]),
     206: partAnswer,
   },
-  answerHeaders: cutHeader,
+  answerHeaders: { ...cutHeader, ...lossesHeader },
   errors: ["RANGE_OUTSIDE", ...outputErrors],
-} as const satisfies Route;
-
-const stream = Type.Enum(["stdout", "stderr"]);
-
-const LogPiece = Type.Union([
-  Type.Object({
-    kind: Type.Enum(["bytes"]),
-    stream,
-    data: Type.String({ description: "In base64.", examples: ["ZnJvZ3MgPSA1Cg=="] }),
-  }),
-  Type.Object({ kind: Type.Enum(["cut"]), stream, sizeBytes: Type.Integer() }),
-]);
-
-const { state, reason, cause, exitCode, signal, result } = Task.properties;
-
-const PackItem = Type.Object({
-  index: Type.Integer(),
-  item: Type.String({ description: "Masked like the item of a member.", examples: ["oak"] }),
-  row: Type.Optional(
-    Type.Record(Type.String(), Type.String(), { description: "Its own variables, masked." }),
-  ),
-  task: Type.String({ description: "The id of the pack that runs it.", examples: [exampleId] }),
-  state,
-  reason,
-  cause,
-  exitCode,
-  signal,
-  result,
-  attempt: Task.properties.attempt,
-  startedAt: Type.Optional(Type.String({ description: "An estimate, only while it runs." })),
-  durationMs: Type.Union([Type.Number(), Type.Null()], { description: "Of its last attempt." }),
-  hasInputs: Type.Boolean({
-    description: "Its pack has uploads or inputs, which only the item's own tarball includes.",
-  }),
-  log: Type.Optional(
-    Type.Array(LogPiece, { description: "If it is absent, read the log with `item`." }),
-  ),
-});
-
-export const listItems = {
-  method: "GET",
-  path: "/task/:id/items",
-  scope: "read",
-  isForRestricted: true,
-  summary: "List the items of a pack. Any other task has none.",
-  params: IdParams,
-  query: Type.Object(
-    {
-      logs: Type.Optional(
-        Type.Boolean({ description: "Include the small logs of the items that have ended." }),
-      ),
-    },
-    { additionalProperties: false },
-  ),
-  answers: { 200: Type.Array(PackItem) },
-  errors: ["NODE_AWAY", "FILES_GONE"],
 } as const satisfies Route;

@@ -89,10 +89,10 @@ export const fileLimits = {
   historyPointsServedMax: 2_000,
   /** The histories that one request reads at once: enough to hide the round trips. */
   historyReadsMax: 4,
-  /**
-   * The default for the combined size of an attempt's logs, and the smallest configurable value.
-   * The tail that survives trimming must hold `logTailBytesMax`.
-   */
-  logBytesMax: 50 * 1024 * 1024,
+  /** By default, an attempt's logs may take one of this many parts of the disk's free space. */
+  logDiskParts: 10,
+  /** The free space that is assumed if a file system reports no size. */
+  logDiskBytesAssumed: 10 * 1024 ** 3,
+  /** The smallest limit of an attempt's logs. The tail that is left must hold `logTailBytesMax`. */
   logBytesMaxMin: 4 * 1024 * 1024,
 } as const;

@@ -1,3 +1,5 @@
+import { limits } from "../limits.ts";
+
 /** A range punched out of the middle of a log file. Offsets after it do not change. */
 export interface LogHole {
   /** Offset of the first missing byte. */
@@ -25,6 +27,15 @@ export function holeFor(
   const from = hole?.from ?? headBytes(bytesMax);
   const to = wholeBlocks(sizeBytes - bytesMax / 2);
   return to > (hole?.to ?? from) ? { from, to } : undefined;
+}
+
+/**
+ * The limit of an attempt's logs if none is configured. The free space shrinks as they grow, so
+ * `largeLogs` of them together take at most half of it.
+ */
+export function defaultLogBytesMax(freeBytes: number, largeLogs: number): number {
+  const share = freeBytes / Math.max(limits.logDiskParts, largeLogs);
+  return Math.max(limits.logBytesMaxMin, Math.floor(share));
 }
 
 /** Each of two logs may use the space that the other does not, and always at least half. */

@@ -7,6 +7,11 @@ export function logName(stream: LogStream): string {
   return `blanket.${stream}.log`;
 }
 
+/** Undefined if `path`, relative to an attempt's directory, is not a log. */
+export function streamOfLog(path: string): LogStream | undefined {
+  return logStreams.find((stream) => logName(stream) === path);
+}
+
 /**
  * The path of one of Blanket's own files while the attempt runs: `results/.<id>.<name>`. It is
  * outside the working directory, so the task's clean-up cannot delete it, and on the same file

@@ -1,5 +1,6 @@
 import { limits } from "../limits.ts";
 import type { LogStream } from "../task/results.ts";
+import type { LogLoss } from "./loss.ts";
 
 export interface LogMatch {
   readonly kind: "match";
@@ -19,7 +20,8 @@ export interface LogGap {
   readonly isTailOnly?: true;
 }
 
-export type LogFinding = LogMatch | LogGap;
+/** A `loss` is missing output whose place is not known. */
+export type LogFinding = LogMatch | LogGap | ({ readonly kind: "loss" } & LogLoss);
 
 /** One batch for each part of the log that was read. It may be empty. */
 export type LogFindings = AsyncIterable<readonly LogFinding[]>;

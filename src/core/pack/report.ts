@@ -46,8 +46,10 @@ export interface Manifest {
   readonly killGraceMs: number;
   readonly retry: RetryPolicy;
   readonly failuresMax: number;
-  /** For each attempt of an item. Absent in stored reports of packs whose whole log was limited. */
+  /** For each attempt of an item. If it is absent, the limit follows the free disk space. */
   readonly logBytesMax?: number;
+  /** How many packs may share that space. */
+  readonly slots?: number;
   readonly outputs: readonly string[];
   readonly optionalOutputs: readonly string[];
 }

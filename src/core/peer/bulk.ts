@@ -109,7 +109,7 @@ function readSearchRequest(
 }
 
 function readArchivePart(fields: Fields): ArchivePart {
-  const { changed, have, exclude, environments, offset, item, withHistory } = fields;
+  const { changed, have, exclude, environments, offset, item, withHistory, lacks } = fields;
   return {
     ...(changed === true && { changed }),
     ...(isStringArray(have) && { have }),
@@ -118,7 +118,12 @@ function readArchivePart(fields: Fields): ArchivePart {
     ...(typeof offset === "number" && { offset }),
     ...(isItemPart(item) && { item }),
     ...(withHistory === true && { withHistory }),
+    ...(Array.isArray(lacks) && lacks.every(isStringPair) && { lacks }),
   };
+}
+
+function isStringPair(value: unknown): value is readonly [string, string] {
+  return isStringArray(value) && value.length === 2;
 }
 
 function isItemPart(value: unknown): value is ItemPart {

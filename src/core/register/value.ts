@@ -55,6 +55,8 @@ export interface Outcome {
   readonly outputs?: { readonly sha256: string; readonly sizeBytes: number };
   /** It was stopped, and the grace ran out. Files that it was writing may be incomplete. */
   readonly isKilled?: true;
+  /** Output that could not be written to the logs; 0 if the amount is not known. */
+  readonly unwrittenBytes?: number;
   /** Absent if nothing measured the attempt. */
   readonly usage?: Usage;
   readonly pack?: PackEnd;

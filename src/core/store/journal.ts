@@ -90,6 +90,8 @@ export interface RunEnd {
   readonly breach?: TaskCause;
   /** It was stopped, and the grace ran out. Files that it was writing may be incomplete. */
   readonly isKilled?: true;
+  /** Output that could not be written to the logs; 0 if the amount is not known. */
+  readonly unwrittenBytes?: number;
   /** Absent if the command never ran or could not be measured. */
   readonly usage?: Usage;
 }

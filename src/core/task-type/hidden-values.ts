@@ -6,7 +6,7 @@ import { addressPasswords, isSecretName, masked } from "./mask.ts";
 /** A shorter value, such as `4096` or `validation_loss`, occurs in ordinary output. */
 const charactersMin = 16;
 
-/** Every attempt has it, and masking is slower than copying. It only reports on that attempt. */
+/** Every attempt has it, and masking is slower than copying. It is masked when a log is read. */
 const ofEveryAttempt = "BLANKET_TASK_TOKEN";
 
 /**

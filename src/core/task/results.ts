@@ -41,9 +41,11 @@ export interface ArchivePart extends ArchiveFilter {
   readonly item?: ItemPart;
   /** Adds the usage history, for a copy or a backup. */
   readonly withHistory?: boolean;
+  /** Losses that the directory does not show, to be listed with the tarball's omissions. */
+  readonly lacks?: readonly (readonly [path: string, reason: string])[];
 }
 
-export interface ArchiveQuery extends Omit<ArchivePart, "item" | "withHistory"> {
+export interface ArchiveQuery extends Omit<ArchivePart, "item" | "withHistory" | "lacks"> {
   /** The stored outputs instead of the directory. Of the part, only `offset` applies to them. */
   readonly outputs?: boolean;
 }

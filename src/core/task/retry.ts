@@ -11,7 +11,7 @@ import { outcomeCause } from "./cause-of.ts";
 
 /** Converts the keeper's report into the outcome that the register stores. */
 export function outcomeOf(end: RunEnd): Outcome {
-  const { at, exitCode, signal, reason, isKilled, usage } = end;
+  const { at, exitCode, signal, reason, isKilled, unwrittenBytes, usage } = end;
   return {
     kind: outcomeKind(end),
     at,
@@ -19,6 +19,7 @@ export function outcomeOf(end: RunEnd): Outcome {
     ...(signal === undefined ? {} : { signal }),
     ...(reason === undefined ? {} : { reason, cause: endCause(end) }),
     ...(isKilled && { isKilled }),
+    ...(unwrittenBytes === undefined ? {} : { unwrittenBytes }),
     ...(usage === undefined ? {} : { usage }),
   };
 }

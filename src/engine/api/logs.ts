@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { logRest, offsetInRest } from "../../core/log/rest.ts";
+import { offsetInRest } from "../../core/log/rest.ts";
+import type { LogFindings } from "../../core/log/search.ts";
 import { newestAttemptOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
@@ -8,6 +9,8 @@ import type {
   ItemChoice,
   OnTailOnly,
   OutputControl,
+  LogByteEvent,
+  LogEvent,
   LogRequest,
   LogControl,
   LogPosition,
@@ -20,6 +23,14 @@ import { listItems } from "../items/list-items.ts";
 import { type OpenItem, openItem } from "../items/open-item.ts";
 import { createLogFiles } from "../logs/kept-tail.ts";
 import { readLogEvents } from "../logs/line-reader.ts";
+import {
+  allLosses,
+  type AttemptLogs,
+  cutsOfItems,
+  lossesOfEnded,
+  openLog,
+  refuseDeleted,
+} from "../logs/losses.ts";
 import { readLogOrder } from "../logs/order.ts";
 import { isLogAway, readLogBytes, type ReaderDeps, type LogReading } from "../logs/reader.ts";
 import { bytePosition, logTail, tailPosition } from "../logs/tail.ts";
@@ -28,7 +39,7 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import { gatherHistory } from "../stats/usage-history.ts";
-import { noResult, openResult, packResults, type ResultsDeps } from "./results.ts";
+import { openResult, packResults, type ResultsDeps } from "./results.ts";
 
 interface LogApiDeps extends ResultsDeps {
   readonly ports: EnginePorts;
@@ -86,11 +97,10 @@ function outputApi(deps: LogApiDeps, choice?: ItemChoice): OutputControl {
     logBytes: async (id, request, signal, onTailOnly) =>
       openStream(await open(id, request.attempt, onTailOnly), request, signal, readLogBytes),
     async rawLog(idOrPrefix, stream, offset, attempt, onTailOnly) {
-      const { id, files } = await open(idOrPrefix, attempt, onTailOnly);
-      const file = await files.open(id, `blanket.${stream}.log`, attempt);
-      if (file?.kind !== "file") return undefined;
-      return logRest(file, offset, await files.logHole(id, stream, attempt));
+      const logs = logsOf(await open(idOrPrefix, attempt, onTailOnly), attempt);
+      return openLog(logs, stream, offset);
     },
+    logLosses: async (id, attempt) => allLosses(logsOf(await open(id, attempt), attempt)),
     searchLog: async (id, request, signal) =>
       searchLog(await open(id, request.attempt), request, signal),
     async logOrder(idOrPrefix, attempt) {
@@ -105,8 +115,9 @@ function outputApi(deps: LogApiDeps, choice?: ItemChoice): OutputControl {
       }));
     },
     async logTail(idOrPrefix, streams, lines, attempt, onTailOnly) {
-      const { id, files } = await open(idOrPrefix, attempt, onTailOnly);
-      return logTail({ files }, { id, streams, lines, attempt });
+      const logs = logsOf(await open(idOrPrefix, attempt, onTailOnly), attempt);
+      await refuseDeleted(logs, streams);
+      return logTail(logs, { id: logs.id, streams, lines, attempt });
     },
     async result(idOrPrefix, path, attempt, outputs) {
       const { id, item } = await open(idOrPrefix, attempt);
@@ -120,30 +131,33 @@ function outputApi(deps: LogApiDeps, choice?: ItemChoice): OutputControl {
   };
 }
 
+function logsOf({ deps, id, files, item }: State, attempt: number | undefined): AttemptLogs {
+  return { replica: deps.replica, id, attempt, files, item };
+}
+
 async function searchLog(
-  { deps, id, files, item }: State,
+  state: State,
   { text, streams, attempt: given }: SearchRequest,
   signal: AbortSignal,
 ) {
+  const { deps, id, files, item } = state;
   const record = await deps.lookup.record(id);
   // The search must stay with its attempt if another one starts now.
   const attempt = given ?? Math.max(1, item?.view().attempt ?? newestAttemptOf(record));
   // As for a stream of lines, an unreachable node must fail the request before it has a status.
-  const isEmpty = (await files.logSize(id, "stdout", attempt)) === 0;
-  if (isEmpty && !item && attempt in record.started && isFinal(deps.presenter.stateOf(record))) {
-    // A log that was removed must not count as one without a match.
-    const log = await files.open(id, "blanket.stdout.log", attempt);
-    if ((log ?? (await files.open(id, "", attempt))) === undefined) throw noResult(id, "");
-  }
-  async function* findings() {
+  await files.logSize(id, "stdout", attempt);
+  const logs = logsOf(state, attempt);
+  const losses = [...(await refuseDeleted(logs, streams)), ...(await cutsOfItems(logs, streams))];
+  async function* findings(): LogFindings {
     for (const stream of streams) yield* await files.searchLog({ id, stream, attempt, text });
+    if (losses.length > 0) yield losses.map((loss) => ({ kind: "loss", ...loss }));
   }
   return withSlot(findings(), deps.streamSlots.take(signal));
 }
 
 type Read<Event> = (deps: ReaderDeps, reading: LogReading) => AsyncGenerator<Event>;
 
-async function openStream<Event>(
+async function openStream<Event extends LogEvent | LogByteEvent>(
   state: State,
   request: LogRequest,
   signal: AbortSignal,
@@ -154,7 +168,11 @@ async function openStream<Event>(
   // return an error status.
   const from = await files
     .logSize(id, "stdout", request.attempt ?? request.from.attempt)
-    .then(() => startOf(state, request))
+    .then(async () => {
+      // A follower may get a later attempt, and learns of a deletion with the last event.
+      if (!request.follow) await refuseDeleted(logsOf(state, request.attempt), request.streams);
+      return startOf(state, request);
+    })
     .catch(async (error: unknown) => {
       if (!(await awaitsNextAttempt(deps, id, request, error))) throw error;
       return request.from;
@@ -239,7 +257,7 @@ async function* withSlot<T>(items: AsyncIterable<T>, releaseSlot: () => void): A
 /**
  * Streams log events until the task is closed. A watcher wakes the reader as soon as that happens.
  */
-async function* events<Event>(
+async function* events<Event extends LogEvent | LogByteEvent>(
   state: State,
   request: Omit<LogReading, "isEnded" | "newestAttempt">,
   read: Read<Event>,
@@ -270,9 +288,21 @@ async function* events<Event>(
     // accepted.
     found = await replica.fetch(id);
     const reader = { files: state.files, clock: ports.clock };
-    yield* read(reader, { ...request, isEnded, newestAttempt, onEnd });
+    for await (const event of read(reader, { ...request, isEnded, newestAttempt, onEnd })) {
+      const losses = event.kind === "end" ? await closingLosses(state, request) : [];
+      yield losses.length === 0 ? event : { ...event, losses };
+    }
   } finally {
     releaseSlot();
     stop();
   }
+}
+
+/** The losses that have no place in a stream. */
+async function closingLosses(state: State, request: LogRequest) {
+  const { attempt, streams, tailLines, tailBytes } = request;
+  const logs = logsOf(state, attempt);
+  const isWhole = (tailLines ?? tailBytes) === undefined;
+  const cuts = isWhole ? await cutsOfItems(logs, streams) : [];
+  return [...cuts, ...(await lossesOfEnded(logs, streams))];
 }

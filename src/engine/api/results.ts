@@ -6,6 +6,8 @@ import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { logName, logStreams, streamOfLog } from "../../core/log/live.ts";
+import { logLossText } from "../../core/log/loss.ts";
 import { fitsInRequest, patternProblem } from "../../core/output/exclude.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
 import { outputMatcher } from "../../core/output/select.ts";
@@ -23,6 +25,7 @@ import { requireBlob } from "../groups/availability.ts";
 import type { InputsDeps } from "../groups/inputs.ts";
 import { recordedReport } from "../groups/packs/source.ts";
 import type { OpenItem } from "../items/open-item.ts";
+import { type AttemptLogs, cutsOfItems, holesOf, lossesOfEnded, openLog } from "../logs/losses.ts";
 
 export type ResultsDeps = InputsDeps;
 
@@ -50,7 +53,8 @@ export async function openResult(
   const storedPath = item ? `${item.index}/${path}`.replace(/\/$/, "") : path;
   if (wanted.outputs) return openStored(deps, await requireStored(deps, wanted), storedPath);
   const files = item?.files ?? createResultFiles(deps);
-  const found = await files.open(id, path, attempt).catch(asUnavailable);
+  const logs = { replica: deps.replica, id, attempt, files, item };
+  const found = await openPath(logs, path).catch(asUnavailable);
   if (found !== undefined && !(found instanceof BlanketError)) return found;
   const stored = await findStored(deps, wanted);
   if (stored === undefined) throw found ?? noResult(id, path);
@@ -58,6 +62,11 @@ export async function openResult(
     throw noResult(id, path);
   if (isOutput(stored, storedPath)) return openStored(deps, stored, storedPath);
   throw await withOutputsHint(deps, stored, found ?? noResult(id, ""));
+}
+
+function openPath(logs: AttemptLogs, path: string): Promise<ResultNode | undefined> {
+  const stream = streamOfLog(path);
+  return stream ? openLog(logs, stream, 0) : logs.files.open(logs.id, path, logs.attempt);
 }
 
 /** @throws FILE_UNKNOWN, NODE_AWAY, FILES_GONE */
@@ -78,7 +87,8 @@ export async function packResults(
     return { id, tarBytes: stored.blob.sizeBytes, bytes: skipBytes(bytes, part.offset) };
   }
   const files = item?.files ?? createResultFiles(deps);
-  const bytes = (await files.pack(id, attempt, part).catch(asUnavailable)) ?? noResult(id, "");
+  const logs = { replica: deps.replica, id, attempt, files, item };
+  const bytes = await packWithLosses(logs, part).catch(asUnavailable);
   if (bytes instanceof BlanketError) {
     const stored = await findStored(deps, wanted);
     throw stored ? await withOutputsHint(deps, stored, bytes) : bytes;
@@ -90,6 +100,23 @@ export async function packResults(
     return files.tarBytes(id, attempt, { ...part, changed: false });
   });
   return { id, tarBytes, bytes };
+}
+
+/** Returns an error if the directory is gone. The packing node itself lists the holes of a task. */
+async function packWithLosses(logs: AttemptLogs, part: ArchivePart) {
+  const { id, attempt, files, item } = logs;
+  const ended = await lossesOfEnded(logs, logStreams);
+  const cuts = await (item ? holesOf : cutsOfItems)(logs, logStreams);
+  const lacks = [...cuts, ...ended].map(
+    (loss) => [logName(loss.stream ?? "stdout"), logLossText(loss)] as const,
+  );
+  const bytes = await files.pack(id, attempt, { ...part, ...(lacks.length > 0 && { lacks }) });
+  if (bytes !== undefined) return bytes;
+  const { code, message, details } = noResult(id, "");
+  return new BlanketError(code, message, {
+    ...details,
+    ...(ended.length > 0 && { losses: ended }),
+  });
 }
 
 function checkFilter({ outputs }: Wanted, part: ArchivePart): void {
@@ -109,7 +136,7 @@ function invalidFilter(message: string): BlanketError {
   return new BlanketError("QUERY_INVALID", message, { field: "exclude" });
 }
 
-export function noResult(id: TaskId, path: string): BlanketError {
+function noResult(id: TaskId, path: string): BlanketError {
   const message =
     path === ""
       ? `${id} has no results: it has not started yet, or its directory was removed.`

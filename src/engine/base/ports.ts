@@ -124,7 +124,7 @@ export interface EngineOptions {
   /** Replaces `limits.chainEpochsMax`, so that a short simulation shortens chains. At least 2. */
   readonly chainEpochsMax?: number | undefined;
   /** Size limit for an attempt's two logs together. Beyond it, their middle is cut out. */
-  readonly logBytesMax: number;
+  readonly logBytesMax: number | undefined;
   /** Tasks may set only the variables that their type declares. */
   readonly strictEnvironment?: boolean;
   /** The machine may be off at any time, so the node holds no votes. */

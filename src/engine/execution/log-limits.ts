@@ -1,4 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { defaultLogBytesMax } from "../../core/log/hole.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -25,22 +27,33 @@ const trimConcurrency = 32;
  */
 export function createLogLimits({ ports, options, runs, replica }: LogLimitsDeps): Loop {
   const share = createInputSharing({ ports, replica });
-  const { clock, files, log } = ports;
+  const { clock, files, log, host } = ports;
   let lastPass = Promise.resolve();
   /** Tasks whose logs could not be trimmed in the last pass, so that each is logged only once. */
   let failing: ReadonlySet<TaskId> = new Set();
+  /** The attempts whose logs were above the smallest limit in the last pass. */
+  let largeLogs = 0;
+
+  function currentLimit(): number {
+    const { freeBytes, totalBytes } = host().disk;
+    const knownBytes = totalBytes === 0 ? limits.logDiskBytesAssumed : freeBytes;
+    return defaultLogBytesMax(knownBytes, largeLogs);
+  }
 
   async function trimAll(): Promise<void> {
     const finished = runs.takeFinished();
     share(finished);
     const attempts = [...finished, ...runs.all()];
     const failed = new Set<TaskId>();
+    const limit = attempts.length === 0 ? 0 : (options.logBytesMax ?? currentLimit());
+    let large = 0;
     await mapConcurrent(attempts, trimConcurrency, async ({ id, attempt }) => {
       // The runner of a pack limits the log of each item.
       const isPack = replica.rows.get(id)?.details?.member?.pack !== undefined;
-      const bytesMax = isPack ? Infinity : options.logBytesMax;
+      const bytesMax = isPack ? Infinity : limit;
       try {
-        await files.trimLogs(id, bytesMax, attempt, !runs.has(id, attempt));
+        const sizeBytes = await files.trimLogs(id, bytesMax, attempt, !runs.has(id, attempt));
+        if (sizeBytes > limits.logBytesMaxMin) large += 1;
       } catch (error) {
         failed.add(id);
         if (failing.has(id)) return;
@@ -48,6 +61,7 @@ export function createLogLimits({ ports, options, runs, replica }: LogLimitsDeps
       }
     });
     failing = failed;
+    largeLogs = large;
   }
 
   const loop = createPeriodic(clock, trimEveryMs, () => (lastPass = trimAll()));

@@ -2,7 +2,7 @@
 
 import type { TaskId } from "../../core/ids.ts";
 import type { LogHole } from "../../core/log/hole.ts";
-import { logName, logStreams } from "../../core/log/live.ts";
+import { logName, logStreams, streamOfLog } from "../../core/log/live.ts";
 import { formatLogOrder, type LogOrder, logOrderName } from "../../core/log/order.ts";
 import { readRange } from "../../core/log/rest.ts";
 import { itemHole } from "../../core/older-data/pack-log-hole.ts";
@@ -100,7 +100,7 @@ async function partOf(place: ItemPlace, attempt?: number): Promise<ItemPart | un
 
 async function open(place: ItemPlace, path: string, attempt?: number) {
   if (place.run(attempt) === undefined) return undefined;
-  const stream = logStreams.find((each) => logName(each) === path);
+  const stream = streamOfLog(path);
   if (stream !== undefined) return openLog(place, stream, attempt);
   if (path === logOrderName) return openOrder(place, attempt);
   if (!hasDirectory(place, attempt)) return undefined;
@@ -121,9 +121,7 @@ async function list(place: ItemPlace): Promise<ResultNode> {
   return { ...listing, kind: "directory", entries };
 }
 
-const zeros = new Uint8Array(64 * 1024);
-
-/** As in the log file of a task, a hole reads as zeros. */
+/** A read stops at the hole, so its reader must skip that, as `logRest` does. */
 async function openLog(place: ItemPlace, stream: LogStream, attempt?: number) {
   const span = await spanOf(place, stream, attempt);
   const file = await place.files.open(place.id, logName(stream));
@@ -131,14 +129,7 @@ async function openLog(place: ItemPlace, stream: LogStream, attempt?: number) {
   return {
     ...file,
     sizeBytes: inItem(span, Infinity),
-    async *read(start = 0) {
-      yield* readRange(file, inPack(span, start));
-      const [from, to] = span.cut ?? [0, 0];
-      if (start >= to) return;
-      for (let at = Math.max(start, from); at < to; at += zeros.length)
-        yield zeros.slice(0, to - at);
-      yield* readRange(file, inPack(span, to));
-    },
+    read: (start = 0) => readRange(file, inPack(span, start)),
   } satisfies ResultFile;
 }
 

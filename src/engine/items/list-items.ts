@@ -65,7 +65,10 @@ async function readLogs(pack: ReadPack, room: { bytes: number }) {
     else if (size <= Math.min(room.bytes, limits.inlineLogBytesMax)) {
       room.bytes -= size;
       shared ??= await buffered(pack.files, pack.record.id);
-      logs.set(offset, await readLog({ ...shared, index, run: () => run }));
+      // The pack's log may have been deleted, which only a request for the item's own reports.
+      const [stdout, stderr] = [await shared.knownSize("stdout"), await shared.knownSize("stderr")];
+      if (stdout >= run.stdout[1] && stderr >= run.stderr[1])
+        logs.set(offset, await readLog({ ...shared, index, run: () => run }));
     }
   }
   return logs;
@@ -111,15 +114,14 @@ async function bufferedLog(files: ResultFiles, id: TaskId, stream: LogStream) {
     hole: () => hole,
     async read(offset: number, bytesMax: number): Promise<Uint8Array> {
       if (file && (offset < start || offset >= start + window.length)) {
-        window = await readWhole(readRange(file, [offset, offset + windowBytes]));
-        start = offset;
-        // It may have been punched during the read.
         hole = await files.logHole(id, stream);
+        const end = hole && offset < hole.to ? Math.max(offset, hole.from) : Infinity;
+        window = await readWhole(readRange(file, [offset, Math.min(end, offset + windowBytes)]));
+        start = offset;
       }
-      const untilHole = hole && offset < hole.to ? Math.max(0, hole.from - offset) : Infinity;
       // A copy, so that a small log does not keep its window in memory.
       const from = offset - start;
-      return new Uint8Array(window.subarray(from, from + Math.min(bytesMax, untilHole)));
+      return new Uint8Array(window.subarray(from, from + bytesMax));
     },
   };
 }

@@ -25,6 +25,7 @@ export interface OpenItem {
   readonly id: TaskId;
   readonly index: number;
   readonly files: Required<ResultFiles>;
+  readonly packFiles: ResultFiles;
   /** As of the last read of its log. */
   view(): TaskView;
 }
@@ -86,6 +87,7 @@ async function follow(deps: ItemsDeps, part: PackPart, offset: number, index: nu
     id,
     index,
     files: itemFiles({ id, files, order, index, run, knownSize }),
+    packFiles: files,
     view: () => itemView(pack.view, item),
   };
 }

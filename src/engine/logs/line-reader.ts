@@ -1,5 +1,6 @@
 import { joined } from "../../core/bytes.ts";
 import { holeText } from "../../core/log/hole.ts";
+import { lossOfCut } from "../../core/log/loss.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { LogEvent, LogByteEvent, LogPosition } from "../../ports/control/logs.ts";
 import { nextLine, lastLine } from "./lines.ts";
@@ -50,12 +51,8 @@ function* eventsFor(pending: Pending, event: LogByteEvent | Flush): Generator<Lo
       const { stream, position, sizeBytes, isTailOnly } = event;
       const hole = { from: position[stream] - sizeBytes, to: position[stream] };
       yield* partialLine(pending, stream, { ...position, [stream]: hole.from });
-      return yield lineEvent(
-        pending,
-        stream,
-        holeText({ ...hole, ...(isTailOnly && { isTailOnly }) }),
-        position,
-      );
+      const text = holeText({ ...hole, ...(isTailOnly && { isTailOnly }) });
+      return yield { ...lineEvent(pending, stream, text, position), loss: lossOfCut(event) };
     }
     case "idle":
     case "end":
@@ -85,8 +82,8 @@ function* partialLine(pending: Pending, stream: LogStream, read: LogPosition): G
 }
 
 /** A client that resumes must read the pending bytes again, so the position lies before them. */
-function lineEvent(pending: Pending, stream: LogStream, text: string, read: LogPosition): LogEvent {
+function lineEvent(pending: Pending, stream: LogStream, text: string, read: LogPosition) {
   const stdout = read.stdout - pending.stdout.length;
   const stderr = read.stderr - pending.stderr.length;
-  return { kind: "line", stream, text, position: { ...read, stdout, stderr } };
+  return { kind: "line", stream, text, position: { ...read, stdout, stderr } } as const;
 }

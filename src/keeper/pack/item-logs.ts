@@ -1,6 +1,7 @@
-import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
+import { closeSync, openSync, readSync, statfsSync, unlinkSync, writeSync } from "node:fs";
 
-import { headBytes, holeFor, shareBeside } from "../../core/log/hole.ts";
+import { limits } from "../../core/limits.ts";
+import { defaultLogBytesMax, headBytes, holeFor, shareBeside } from "../../core/log/hole.ts";
 import { createMasker } from "../../core/log/masker.ts";
 import { holeLine } from "../../core/log/rest.ts";
 import type { Cut, ItemDetails } from "../../core/pack/report.ts";
@@ -15,8 +16,9 @@ interface Logged extends Pick<ItemDetails, "cuts"> {
 
 interface LogRules {
   readonly secrets: readonly string[];
-  /** For both streams of one item together. */
-  readonly bytesMax: number;
+  /** For both streams of one item together. If it is undefined, the disk decides. */
+  readonly bytesMax: number | undefined;
+  readonly slots: number;
   readonly directory: string;
 }
 
@@ -26,8 +28,11 @@ const buffer = Buffer.allocUnsafe(64 * 1024);
 
 /** Copies the items' output to this process's own, and cuts it as `trimLogs` cuts a task's. */
 export function createItemLogs(calls: PipeCalls, rules: LogRules) {
-  const [out, err] = [createLog(calls, 1, rules), createLog(calls, 2, rules)];
-  const beside = (other: number): number => shareBeside(other, rules.bytesMax);
+  let fixed: number | undefined;
+  /** Stays the same for the rest of the item. */
+  const limit = (): number => (fixed ??= rules.bytesMax ?? limitOnDisk(rules));
+  const out = createLog(calls, 1, rules, limit);
+  const err = createLog(calls, 2, rules, limit);
   return {
     pipes: [out.ends, err.ends] as const,
     copy(): void {
@@ -37,7 +42,8 @@ export function createItemLogs(calls: PipeCalls, rules: LogRules) {
     /** Writes what was held back. */
     endItem(): Logged {
       const [outBytes, errBytes] = [out.finalBytes(), err.finalBytes()];
-      const [stdout, stderr] = [out.end(beside(errBytes)), err.end(beside(outBytes))];
+      const [stdout, stderr] = [out.end(errBytes), err.end(outBytes)];
+      fixed = undefined;
       const sizes = { stdout: keptBytes(outBytes, stdout), stderr: keptBytes(errBytes, stderr) };
       if (!stdout && !stderr) return sizes;
       return { ...sizes, cuts: { ...(stdout && { stdout }), ...(stderr && { stderr }) } };
@@ -45,24 +51,35 @@ export function createItemLogs(calls: PipeCalls, rules: LogRules) {
   };
 }
 
+/** An item can take four times its limit: each stream has a ring, and is then copied from it. */
+function limitOnDisk({ directory, slots }: LogRules): number {
+  const { blocks, bavail, bsize } = statfsSync(directory);
+  return defaultLogBytesMax(blocks === 0 ? limits.logDiskBytesAssumed : bavail * bsize, 4 * slots);
+}
+
 function keptBytes(sizeBytes: number, [from, to, lineBytes]: Cut = [0, 0, 0]): number {
   return sizeBytes - (to - from) + lineBytes;
 }
 
 /** Secrets are masked here and not by the keeper, which would shift the bytes that were counted. */
-function createLog(calls: PipeCalls, target: number, { secrets, bytesMax, directory }: LogRules) {
+function createLog(
+  calls: PipeCalls,
+  target: number,
+  { secrets, directory }: LogRules,
+  limit: () => number,
+) {
   const ends = calls.pipe();
   const [pipe] = ends;
   // No cut begins before this, however much the other stream takes.
-  const liveBytes = headBytes(bytesMax / 2);
-  const ring = createRing(`${directory}/blanket.ring`, bytesMax);
+  const liveBytes = (): number => headBytes(limit() / 2);
+  const ring = createRing(`${directory}/blanket.ring`, limit);
   let masker: ReturnType<typeof createMasker> | undefined;
   let size = 0;
   /** The end of the last bytes that the disk refused. */
   let lostTo = 0;
 
   function add(bytes: Uint8Array): void {
-    const live = writeAll(target, bytes.subarray(0, Math.max(0, liveBytes - size)));
+    const live = writeAll(target, bytes.subarray(0, Math.max(0, liveBytes() - size)));
     const error = live < bytes.length && codeOf(() => ring.put(bytes.subarray(live), size + live));
     size += bytes.length;
     if (error) lostTo = size;
@@ -70,8 +87,8 @@ function createLog(calls: PipeCalls, target: number, { secrets, bytesMax, direct
 
   function writeRest(allowedBytes: number): Cut | undefined {
     let hole = holeFor(size, undefined, allowedBytes);
-    if (lostTo > 0) hole = { from: liveBytes, to: Math.max(lostTo, hole?.to ?? 0) };
-    ring.copyTo(target, liveBytes, hole?.from ?? size);
+    if (lostTo > 0) hole = { from: liveBytes(), to: Math.max(lostTo, hole?.to ?? 0) };
+    ring.copyTo(target, liveBytes(), hole?.from ?? size);
     if (hole === undefined) return undefined;
     const lineBytes = writeAll(target, holeLine(hole));
     ring.copyTo(target, hole.to, size);
@@ -93,8 +110,9 @@ function createLog(calls: PipeCalls, target: number, { secrets, bytesMax, direct
       masker = undefined;
       return size;
     },
-    end(allowedBytes: number): Cut | undefined {
-      const cut = size > liveBytes ? writeRest(allowedBytes) : undefined;
+    end(otherBytes: number): Cut | undefined {
+      const hasRest = size > 0 && size > liveBytes();
+      const cut = hasRest ? writeRest(shareBeside(otherBytes, limit())) : undefined;
       ring.clear();
       size = 0;
       lostTo = 0;
@@ -103,11 +121,12 @@ function createLog(calls: PipeCalls, target: number, { secrets, bytesMax, direct
   };
 }
 
-/** An unlinked file of at most `bytesMax`. It keeps a log's head, and the rest of it is a ring. */
-function createRing(path: string, bytesMax: number) {
-  const head = headBytes(bytesMax);
-  const placeOf = (at: number): number =>
-    at < head ? at : head + ((at - head) % (bytesMax - head));
+/** An unlinked file of at most `limit()`. It keeps a log's head, and the rest of it is a ring. */
+function createRing(path: string, limit: () => number) {
+  function placeOf(at: number): number {
+    const head = headBytes(limit());
+    return at < head ? at : head + ((at - head) % (limit() - head));
+  }
   let file: number | undefined;
   return {
     put(bytes: Uint8Array, offset: number): void {
@@ -117,14 +136,14 @@ function createRing(path: string, bytesMax: number) {
       }
       for (let done = 0; done < bytes.length;) {
         const place = placeOf(offset + done);
-        const length = Math.min(bytes.length - done, bytesMax - place);
+        const length = Math.min(bytes.length - done, limit() - place);
         done += writeSync(file, bytes, done, length, place);
       }
     },
     copyTo(target: number, from: number, to: number): void {
       if (file === undefined) return;
       for (let at = from; at < to;) {
-        const length = Math.min(buffer.length, to - at, bytesMax - placeOf(at));
+        const length = Math.min(buffer.length, to - at, limit() - placeOf(at));
         readSync(file, buffer, 0, length, placeOf(at));
         at += writeAll(target, buffer.subarray(0, length));
       }

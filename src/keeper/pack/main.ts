@@ -51,10 +51,10 @@ const ofItems = manifest.items.map(({ variables, text }) => ({ ...variables, BLA
 const inOutput = [...secrets, ...hiddenValues(shared, ...ofItems).flatMap(formsToMask)];
 const directories = createDirectories(process.cwd(), manifest, secrets);
 const koffi = await loadKoffi();
-const bytesMax = manifest.logBytesMax ?? Number.MAX_SAFE_INTEGER;
 const logs = createItemLogs(createPipeCalls(koffi), {
   secrets: inOutput,
-  bytesMax,
+  bytesMax: manifest.logBytesMax,
+  slots: manifest.slots ?? 1,
   directory: process.cwd(),
 });
 const children = createChildren(koffi, shared, logs.pipes);

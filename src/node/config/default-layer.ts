@@ -44,7 +44,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     gpusPerOwner: undefined,
     ...fromOtherVariables(environment),
     uploadBytesMax: limits.uploadBytesMax,
-    logBytesMax: limits.logBytesMax,
+    logBytesMax: undefined,
     retention: {},
     resources: {},
     webUrl: "",

@@ -78,7 +78,7 @@ export async function shareJoinToken(
     types: config.typeDirectories,
     pass_environment: config.passEnvironment,
     upload_bytes_max: config.uploadBytesMax,
-    log_bytes_max: config.logBytesMax,
+    ...(config.logBytesMax !== undefined && { log_bytes_max: config.logBytesMax }),
     // Other users' jobs run on the same host.
     local_access: config.localAccess === "token" ? "token" : "owner",
     strict_environment: config.strictEnvironment,

@@ -1,4 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
+import type { LogLoss } from "../../core/log/loss.ts";
 import type { LogOrder } from "../../core/log/order.ts";
 import type { LogFindings } from "../../core/log/search.ts";
 import type { PackItem } from "../../core/pack/item-view.ts";
@@ -24,11 +25,14 @@ export type LogEvent =
       readonly kind: "line";
       readonly stream: LogStream;
       readonly text: string;
+      /** Set if the line is a marker for missing output. */
+      readonly loss?: LogLoss;
       readonly position: LogPosition;
     }
   /** Sent when there is no output, to keep the connection open. */
   | { readonly kind: "idle" }
-  | { readonly kind: "end"; readonly state: TaskState };
+  /** `losses` are those that no earlier event has marked. */
+  | { readonly kind: "end"; readonly state: TaskState; readonly losses?: readonly LogLoss[] };
 
 /** An item of a byte stream. Resume from `position` to get what follows it. */
 export type LogByteEvent =
@@ -103,6 +107,8 @@ export interface OutputControl {
     attempt?: number,
     onTailOnly?: OnTailOnly,
   ): Promise<ResultFile | undefined>;
+  /** The output that the logs lack. Empty if they are whole. */
+  logLosses(idOrPrefix: string, attempt?: number): Promise<readonly LogLoss[]>;
   /** Searches on the node that has the log. @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
   searchLog(idOrPrefix: string, request: SearchRequest, signal: AbortSignal): Promise<LogFindings>;
   /** How stdout and stderr interleave, as offsets into the output of `rawLog` from offset 0. */

@@ -34,6 +34,11 @@ export const logCases = {
     wrong: ["/task/ffffffff/usage", "TASK_UNKNOWN"],
     boundary: ["/task/WAITING/usage", 200],
   },
+  "GET /task/{id}/log/losses": {
+    right: ["/task/SUCCESS/log/losses", 200],
+    wrong: ["/task/SUCCESS/log/losses?attempt=9", "FILE_UNKNOWN"],
+    boundary: ["/task/WAITING/log/losses", 200],
+  },
   "GET /task/{id}/log/order": {
     right: ["/task/SUCCESS/log/order", 200],
     wrong: ["/task/SUCCESS/log/order?attempt=9", "FILE_UNKNOWN"],

@@ -188,7 +188,8 @@ test("the limit on logs applies to each item", async () => {
   await blanket("run", "--array", "1-3", "--pack", "3", "--name", "loud", "--wait", "--", line);
   const saved = join(await tempDirectory(), "saved");
   const { code, err } = await blanket("get", "loud", saved);
-  expect({ code, err }).toEqual({ code: 0, err: "" });
+  expect(code).toBe(1);
+  expect(err.match(/\d\/blanket\.\w+\.log/g)).toEqual(["2/blanket.stdout.log"]);
   const logOf = (index: number) => readFileSync(join(saved, `${index}/blanket.stdout.log`), "utf8");
   expect([logOf(1).length, logOf(3).length]).toEqual([half + 6, half + 6]);
   const [marker = "", cutBytes] = /\n\[cut: (\d+) bytes.*\n/.exec(logOf(2)) ?? [];

@@ -169,7 +169,9 @@ describe("a masked value", () => {
     const reason = expect.stringContaining("Cannot mask");
     expect(await daemon.endOf("fork")).toMatchObject({ cause: "unstartable", reason });
     launch("hidden", "true", { hidden: ["hf_0123456789abcdef"] });
-    expect(await daemon.endOf("hidden")).toMatchObject({ exitCode: 0 });
+    expect(await daemon.endOf("hidden")).toMatchObject({ cause: "unstartable" });
+    launch("plain", "true");
+    expect(await daemon.endOf("plain")).toMatchObject({ exitCode: 0 });
   });
 });
 
@@ -309,10 +311,4 @@ describe.each([{}, masks])("on a full disk, with %j", (more) => {
     expect(reason).toContain(`${numbers(18_000).length - log().length} bytes`);
     expect(reason).toContain("ENOSPC");
   });
-});
-
-it("a keeper that cannot mask refuses a command with a hidden value", async () => {
-  await open({ spawner: "fork" });
-  launch("hidden", 'echo "$KEY"', { hidden: [secret] });
-  expect(await daemon.endOf("hidden")).toMatchObject({ cause: "unstartable" });
 });

@@ -47,12 +47,14 @@ function refusals(client: Client, id: string) {
 const all = (code: string) => [code, code, code, code];
 
 test("read tokens, restricted tokens and the task's own token are refused", async () => {
-  const { id } = await running("echo $BLANKET_TASK_TOKEN; exec sleep 600", { tty: true });
+  const { id } = await running("echo ${BLANKET_TASK_TOKEN#blanket_}; exec sleep 600", {
+    tty: true,
+  });
   await logs(id, "\n");
   const callers = [
     await holder({ scope: "read" }),
     await holder({ scope: "submit", types: ["bash_task"] }),
-    createClient({ url: pair.host.url, token: (await log(id)).trim() }),
+    createClient({ url: pair.host.url, token: `blanket_${(await log(id)).trim()}` }),
   ];
   for (const caller of callers) {
     expect((await caller.task(id)).id).toBe(id);

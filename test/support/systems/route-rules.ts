@@ -90,6 +90,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /task/:id/steps": { ...owner, on: "workflow" },
   "GET /task/:id/commands": { ...secret, on: "running" },
   "GET /task/:id/log/bytes": owner,
+  "GET /task/:id/log/losses": owner,
   "GET /task/:id/log/order": owner,
   "GET /task/:id/archive.tar.gz": owner,
   "GET /task/:id/usage": owner,

@@ -5,8 +5,9 @@ import codecs
 import json
 import time
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from ._errors import BlanketError, Json
 from ._http import PAUSE_SECONDS, Cluster, with_query
 
 # A stream's name, with its next bytes or with the number of bytes that were cut.
@@ -17,9 +18,10 @@ STREAMS = ("stdout", "stderr")
 
 @dataclass
 class Cursor:
-    """How far a log has been read."""
+    """How far a log has been read, and what it has lacked so far."""
 
     position: str = ""
+    losses: list[Json] = field(default_factory=list)
 
 
 def read_log(
@@ -42,13 +44,24 @@ def read_log(
                     yield name, base64.b64decode(data)
                 elif name == "cut":
                     cut = json.loads(data)
+                    cause = "tail-only" if cut.pop("isTailOnly", False) else "size-limit"
+                    cursor.losses.append({"cause": cause} | cut)
                     yield cut["stream"], cut["sizeBytes"]
                 elif name == "end":
+                    cursor.losses += json.loads(data).get("losses", [])
                     follow = False
             # The log of an unfinished task has no `end` event.
             if not follow:
                 return
         time.sleep(PAUSE_SECONDS)
+
+
+def refuse_losses(id: str, losses: list[Json], **rest: object) -> None:
+    """`rest` has what is left of the log, for the error's details."""
+    if losses:
+        causes = ", ".join(sorted({loss["cause"] for loss in losses}))
+        message = f"the log of {id} is incomplete ({causes}); `blanket logs` prints what is left"
+        raise BlanketError(message, "LOG_INCOMPLETE", {"id": id, "losses": losses} | rest)
 
 
 def text_of(pieces: Iterable[Piece]) -> Iterator[str]:

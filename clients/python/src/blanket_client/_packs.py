@@ -8,7 +8,7 @@ from pathlib import Path
 from ._download import download_tarball, save
 from ._errors import BlanketError, Json
 from ._http import Cluster
-from ._logs import STREAMS, Piece, bytes_of, read_log
+from ._logs import STREAMS, Cursor, Piece, bytes_of, read_log
 from ._merge import Download, make_directory
 from ._session import Session
 
@@ -22,9 +22,12 @@ class Item:
     log: list[Piece] | None
     needs_own_tarball: bool = False
 
-    def pieces(self, cluster: Cluster, stream: str) -> Iterable[Piece]:
-        if self.log is None:
-            return read_log(cluster, self.pack, stream, follow=False, item=self.index)
+    def pieces(
+        self, cluster: Cluster, stream: str, cursor: Cursor | None = None
+    ) -> Iterable[Piece]:
+        # Only the stream says why output is missing.
+        if self.log is None or any(isinstance(data, int) for _, data in self.log):
+            return read_log(cluster, self.pack, stream, False, cursor, self.index)
         return (piece for piece in self.log if stream in ("both", piece[0]))
 
 

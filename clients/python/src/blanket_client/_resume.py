@@ -1,6 +1,7 @@
 """Downloads that continue after a broken connection."""
 
 import io
+import json
 from collections.abc import Callable, Generator
 from contextlib import closing, suppress
 from typing import Any, TypeVar
@@ -8,6 +9,7 @@ from typing import Any, TypeVar
 from ._connection import Node
 from ._errors import BlanketError, Json
 from ._http import TIMEOUT_SECONDS, Cluster, Response, request, unreachable, with_query
+from ._logs import refuse_losses
 
 T = TypeVar("T")
 Chunks = Generator[bytes, None, None]
@@ -18,7 +20,7 @@ READ_BYTES = 64 << 10
 PACKED_BYTES_PER_SECOND = 10e6
 
 
-def fetch_file(cluster: Cluster, path: str) -> bytes:
+def fetch_file(cluster: Cluster, id: str, path: str) -> bytes:
     content = io.BytesIO()
     etag = ""
     furthest = 0
@@ -27,17 +29,20 @@ def fetch_file(cluster: Cluster, path: str) -> bytes:
         nonlocal content, etag, furthest
         headers = {"Range": f"bytes={content.tell()}-", "If-Range": etag} if etag else {}
         try:
-            with request(node, "GET", path, None, headers) as response:
+            with request(node, "GET", f"/results/{id}/{path}", None, headers) as response:
                 # The node sends the whole file if it has changed.
                 if "Content-Range" not in response.headers:
                     content = io.BytesIO()
                     etag = response.headers.get("ETag", "")
                 content.writelines(_body(node, response))
+                losses = json.loads(response.headers.get("X-Blanket-Log-Losses", "[]"))
         except BlanketError as error:
             # Starting again is no progress, or a file that keeps changing could take forever.
             if furthest := max(furthest, content.tell()):
                 error.details["position"] = furthest
             raise
+        if losses:
+            refuse_losses(id, losses, content=content.getvalue())
         return content.getvalue()
 
     return cluster.through(use)

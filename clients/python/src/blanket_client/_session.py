@@ -88,7 +88,7 @@ class Session:
         return sorted(found, key=lambda task: (steps.index(task["step"]), task["index"] or 0))
 
     def _read(self, id: str, path: str) -> bytes:
-        return fetch_file(self._cluster, f"/results/{id}/{quote(os.fsencode(path))}")
+        return fetch_file(self._cluster, id, quote(os.fsencode(path)))
 
     def _failure(self, task: Json) -> TaskFailed:
         stderr = b""

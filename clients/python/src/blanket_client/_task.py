@@ -18,7 +18,7 @@ from ._errors import BlanketError, Json, TaskFailed, log
 from ._exclude import read_patterns, warn_of_environments
 from ._http import ask, is_outage, patience
 from ._items_table import save_items_table
-from ._logs import read_log, text_of
+from ._logs import Cursor, read_log, refuse_losses, text_of
 from ._merge import Download, make_directory
 from ._packs import download_items, items_of
 from ._plain import Identified
@@ -162,14 +162,23 @@ class Task(Identified):
         return [Task(self._client, fields) for fields in self._client._members(self.id)]
 
     def logs(self, stream: Stream = "both") -> str:
-        """The output so far. For a group, that of its members in order."""
-        if self.fields["group"]:
-            return "".join(member._member_logs(stream) for member in self._started_members())
-        return "".join(text_of(read_log(self._cluster, self.id, stream, follow=False)))
+        """The output so far. For a group, that of its members in order.
+
+        If some of it is missing, it raises LOG_INCOMPLETE, whose details have the rest as `text`.
+        """
+        losses: list[Json] = []
+        text = self._text(stream, losses)
+        refuse_losses(self.id, losses, text=text)
+        return text
 
     def follow(self, stream: Stream = "both") -> Iterator[str]:
-        """Yields the output as it is written, until the task ends. Not for a group."""
-        return text_of(read_log(self._cluster, self.id, stream, follow=True))
+        """Yields the output as it is written, until the task ends. Not for a group.
+
+        If some of it was missing, it then raises LOG_INCOMPLETE.
+        """
+        cursor = Cursor()
+        yield from text_of(read_log(self._cluster, self.id, stream, True, cursor))
+        refuse_losses(self.id, cursor.losses)
 
     def read(self, path: str) -> bytes:
         """The content of one file in the task's directory."""
@@ -226,8 +235,15 @@ class Task(Identified):
         keys = ("group", "attempt", "pack")
         return [task for task in self.members() if any(map(task.fields.get, keys))]
 
-    def _member_logs(self, stream: Stream) -> str:
+    def _text(self, stream: Stream, losses: list[Json]) -> str:
+        if self.fields["group"]:
+            return "".join(one._member_text(stream, losses) for one in self._started_members())
+        cursor = Cursor(losses=losses)
+        return "".join(text_of(read_log(self._cluster, self.id, stream, False, cursor)))
+
+    def _member_text(self, stream: Stream, losses: list[Json]) -> str:
         if "pack" not in self.fields:
-            return self.logs(stream)
+            return self._text(stream, losses)
         items = items_of(self._client, self.id)
-        return "".join(text for one in items for text in text_of(one.pieces(self._cluster, stream)))
+        logs = (one.pieces(self._cluster, stream, Cursor(losses=losses)) for one in items)
+        return "".join(text for pieces in logs for text in text_of(pieces))

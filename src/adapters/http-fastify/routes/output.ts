@@ -2,10 +2,11 @@ import type { FastifyInstance, FastifyReply } from "fastify";
 
 import { nameOf } from "../../../archive/name-bytes.ts";
 import { type LogChoice, parseLogPosition } from "../../../contract/rest/log-position.ts";
+import { listItems } from "../../../contract/routes/items.ts";
 import {
   followLog,
-  listItems,
   listResults,
+  logLosses,
   logOrder,
   packResults,
   rawLog,
@@ -71,6 +72,10 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
     );
     return node === undefined ? plainText(reply, "") : sendFile(reply, { node, path: "log.txt" });
   });
+
+  serve(app, logLosses, ({ params, query }, reply) =>
+    outputFor(control, reply, query).logLosses(params.id, query.attempt),
+  );
 
   serve(app, logOrder, ({ params, query }, reply) =>
     outputFor(control, reply, query).logOrder(params.id, query.attempt),

@@ -74,12 +74,13 @@ async function prepare(
   const { outputs = [], optionalOutputs = [], retry } = source.step.spec;
   const { failuresMax = items.length } = pack;
   const rules = { timeoutMs, killGraceMs, retry, failuresMax, outputs, optionalOutputs };
+  const { logBytesMax, slots } = deps.options;
   const manifest: Manifest = {
     argv,
     items,
     masked,
     ...rules,
-    logBytesMax: deps.options.logBytesMax,
+    ...(logBytesMax === undefined ? { slots } : { logBytesMax }),
   };
   // No upload can have this name.
   const name = manifestPrefix + hexOf(deps.ports.random.bytes(8));

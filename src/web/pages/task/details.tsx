@@ -21,6 +21,7 @@ import { useItem } from "./attempt.tsx";
 import { download, DownloadButton } from "./download.tsx";
 import { Enter } from "./enter.tsx";
 import { NodeLink, PoolLink, ScheduleLink, TaskLink } from "./links.tsx";
+import { useLogLosses } from "./log/losses.ts";
 import { SubmittedFile } from "./submitted-file.tsx";
 import { TimelineCard } from "./timeline-card.tsx";
 
@@ -205,6 +206,7 @@ function About({ task }: Props) {
   const { schedule, node, copies } = task;
   // Only the duration of an item is recorded.
   const hasTimes = useItem() === undefined;
+  const logLosses = useLogLosses(task, task.attempt);
   const holders = copies?.map((copy) => copy.node + (copy.holds === "tail" ? " (log tail)" : ""));
   return (
     <Card title="About">
@@ -240,6 +242,7 @@ function About({ task }: Props) {
           ["Worker", task.workerId && task.workerId + (task.pid ? `, process ${task.pid}` : "")],
           ["Directory", task.attempt > 0 && codeOf(task.resultDir)],
           ["Files on", holders && (holders.join(", ") || "no node: they are gone")],
+          ["Log", logLosses.join(" ")],
           ["Record kept on", task.voters.join(", ")],
           ["Checkpoint", checkpointOf(task)],
         ]}

@@ -16,6 +16,7 @@ beforeEach(async () => {
   world = await createEngineWorld();
   ({ id } = await world.submit({}));
   await world.reaches(id, "RUNNING");
+  world.files.write(id as never, "blanket.stdout.log", "");
 });
 
 afterEach(() => world.dispose());

@@ -87,7 +87,7 @@ it.each([{}, { tailLines: 5 }, { tailBytes: 5 }, { from: { ...follow.from, attem
   "a new follower waits for the next attempt of a rerun task whose node has died: %j",
   async (request) => {
     const events = await followAfterDeath("rerun", request);
-    expect(events.at(-1)).toEqual({ kind: "end", state: "SUCCESS" });
+    expect(events.at(-1)).toMatchObject({ kind: "end", state: "SUCCESS" });
   },
 );
 
@@ -100,7 +100,7 @@ it("a follower that reconnects after the rerun has ended gets its end", async ()
   const events = await cluster.ask("rabbit", async (control) =>
     Array.fromAsync(await control.logBytes(id, request, new AbortController().signal)),
   );
-  expect(events.at(-1)).toEqual({ kind: "end", state: "SUCCESS" });
+  expect(events.at(-1)).toMatchObject({ kind: "end", state: "SUCCESS" });
 });
 
 it.each([

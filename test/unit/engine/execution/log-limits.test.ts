@@ -5,6 +5,8 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
+import { limits } from "../../../../src/core/limits.ts";
+import { defaultLogBytesMax } from "../../../../src/core/log/hole.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 
 const bytesMax = 1_000_000;
@@ -21,7 +23,7 @@ beforeEach(async () => {
       ...ports.files,
       async trimLogs(id, most) {
         if (id === stubborn) throw new Error("the disk is full");
-        await ports.files.trimLogs(id, most);
+        return ports.files.trimLogs(id, most);
       },
     },
   }));
@@ -68,4 +70,26 @@ it("the log of a pack is left to its runner", async () => {
   world.files.write(id, "blanket.stdout.log", "x".repeat(3 * bytesMax));
   await world.clock.run(lookMs);
   expect(await world.files.logHole(id, "stdout")).toBeUndefined();
+});
+
+it("the default limit follows the disk, and any number of large logs leave half of it", () => {
+  const free = 70e9;
+  expect(defaultLogBytesMax(free, 0)).toBe(7e9);
+  expect(1_000 * defaultLogBytesMax(free / 2, 1_000)).toBeLessThanOrEqual(free / 2);
+  expect(defaultLogBytesMax(0, 1)).toBe(limits.logBytesMaxMin);
+});
+
+it("output that the disk refused is a loss for every reader", async () => {
+  const { id } = await world.submit({});
+  await world.reaches(id, "RUNNING");
+  world.files.write(id as TaskId, "blanket.stdout.log", "");
+  world.runner.end(id, { cause: "exited", exitCode: 0, unwrittenBytes: 12 });
+  await world.reaches(id, "SUCCESS");
+  const { control } = world.engine;
+  const losses = [{ cause: "unwritten", sizeBytes: 12 }];
+  expect(await control.logLosses(id)).toEqual(losses);
+  expect(await control.rawLog(id, "stdout", 0)).toMatchObject({ losses });
+  const request = { streams: ["stdout"], from: { stdout: 0, stderr: 0 }, follow: true } as const;
+  const events = await control.logBytes(id, request, new AbortController().signal);
+  expect(await Array.fromAsync(events)).toEqual([{ kind: "end", state: "SUCCESS", losses }]);
 });

@@ -74,7 +74,7 @@ describe("defaults", () => {
       container: { mounts: [] },
       allocations: {},
       plugins: {},
-      logBytesMax: 52_428_800,
+      logBytesMax: undefined,
       dataDirectory: "/home/ann/.local/share/blanket",
       http: { host: "127.0.0.1", port: 8773 },
       join: { secret: undefined, addresses: [] },

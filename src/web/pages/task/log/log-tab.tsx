@@ -13,6 +13,7 @@ import { AttemptChoice, NotStarted, useAttempt, useItem, useParameter } from "..
 import { download, DownloadButton, save, stemOf } from "../download.tsx";
 import { createLogFeed, type LogFeed, type LogView } from "./feed.ts";
 import { LogLines, type Scroll } from "./log-lines.tsx";
+import { useLogLosses } from "./losses.ts";
 import { SearchBox, SearchScope, useSearch } from "./search.tsx";
 import { type LogChoice, logSource, wholeLog } from "./source.ts";
 
@@ -36,6 +37,7 @@ function Log({ task }: { readonly task: TaskView }) {
   const [feed, redraw] = useFeed(choice);
   const view = feed.view();
   const search = useSearch(feed, view);
+  const losses = useLogLosses(task, attempt);
   const isLive = !isFinal(task.state) && attempt === task.attempt;
   const isPartial = view.hasEarlier || view.stream === "paused";
   return (
@@ -60,6 +62,11 @@ function Log({ task }: { readonly task: TaskView }) {
         <DownloadButton name="Download the log" run={() => downloadLog(choice)} />
       </div>
       <Warnings view={view} />
+      {losses.map((text) => (
+        <p key={text} class="log-bar" data-tone="warning" role="status">
+          {text}
+        </p>
+      ))}
       {search.text !== "" && isPartial ? (
         <SearchScope search={search} view={view} />
       ) : (
