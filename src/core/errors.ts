@@ -30,6 +30,7 @@ export const errorKinds = {
   ID_AMBIGUOUS: "malformed",
   TYPE_UNKNOWN: "unacceptable",
   TYPE_INVALID: "unacceptable",
+  TYPE_CLASH: "unacceptable",
   SECRET_MISSING: "unacceptable",
   TASK_UNKNOWN: "unknown",
   TYPE_NOT_FOUND: "unknown",

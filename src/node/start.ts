@@ -43,6 +43,7 @@ import { detectCapacity } from "./capacity/capacity.ts";
 import { openGpus } from "./capacity/gpus.ts";
 import { type ClusterHome, createKeyringFile } from "./cluster-file.ts";
 import { claimCluster, joinToken } from "./cluster.ts";
+import { shippedTypes } from "./config/default-layer.ts";
 import { engineSettings } from "./config/engine-settings.ts";
 import { nodeEnvironment } from "./config/node-environment.ts";
 import { resolveConfig } from "./config/resolve-config.ts";
@@ -255,7 +256,10 @@ async function openPorts(
   await runner.start();
   stops.push(() => runner.disconnect());
   const onStop = (stop: Stops[number]): void => void stops.push(stop);
-  const types = createTomlTypes({ clock, log }, { directories: config.typeDirectories });
+  const types = createTomlTypes(
+    { clock, log },
+    { directories: config.typeDirectories, shipped: shippedTypes },
+  );
   const random = createSystemRandom();
   const network = createLibp2pNetwork(
     { clock, log, metrics, random },

@@ -1,3 +1,4 @@
+import { describeClash } from "../core/task-type/type-entry.ts";
 import type { TaskTypeView } from "../core/task-type/type-view.ts";
 
 type Copies = Partial<Pick<TaskTypeView, "nodes">>;
@@ -16,4 +17,11 @@ export function typeDifference(type: Copies): string | undefined {
   if (differing.length === 0) return undefined;
   const common = Object.keys(type.nodes ?? {}).filter((name) => !differing.includes(name));
   return `differs on ${differing.join(", ")} (from ${common.toSorted().join(", ")})`;
+}
+
+/** A sentence for each node that takes no task of a cluster type because of its own file. */
+export function clashTexts({ name, clashes = {} }: TaskTypeView): readonly string[] {
+  return Object.entries(clashes).map(
+    ([node, path]) => `${node} takes no task of ${name}, because it ${describeClash(name, path)}`,
+  );
 }

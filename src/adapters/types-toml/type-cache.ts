@@ -1,3 +1,5 @@
+import { dirname } from "node:path";
+
 import { loadTypeFile, unreadableType } from "../../config/task-type/load-type.ts";
 import { stampOf } from "../../config/task-type/read-type-file.ts";
 import { whyNotAType } from "../../config/task-type/type-format.ts";
@@ -35,7 +37,7 @@ export interface TypeCache {
 }
 
 /** Only existing files are cached, so the directories bound its size. */
-export function createTypeCache(clock: Clock, log: Log): TypeCache {
+export function createTypeCache(clock: Clock, log: Log, shipped?: string): TypeCache {
   const cache = new Map<string, Cached>();
 
   const read = (path: string, name: string): Look => {
@@ -45,7 +47,8 @@ export function createTypeCache(clock: Clock, log: Log): TypeCache {
     if (loaded === undefined) return { kind: "absent" };
     const before = cache.get(path)?.look;
     if (before?.kind === "entry" && isSame(before.entry, loaded)) return before;
-    const entry = { ...loaded, configFile: path, loadedAt: clock.now() };
+    const origin = dirname(path) === shipped ? ({ isShipped: true } as const) : {};
+    const entry = { ...loaded, ...origin, configFile: path, loadedAt: clock.now() };
     tellProblems(log, entry);
     return { kind: "entry", entry };
   };

@@ -18,6 +18,8 @@ export interface TomlTypesDeps {
 export interface TomlTypesOptions {
   /** Search path. The first file with a given name wins, and missing directories are skipped. */
   readonly directories: readonly string[];
+  /** The one among them that has the types which come with Blanket. */
+  readonly shipped?: string;
 }
 
 const namesFreshMs = 1_000;
@@ -25,7 +27,7 @@ const namesFreshMs = 1_000;
 /** Loads task types from TOML, JSON and MessagePack files, and reloads a file when it changes. */
 export function createTomlTypes({ clock, log }: TomlTypesDeps, options: TomlTypesOptions): Types {
   const directories = [...new Set(options.directories.map((directory) => resolve(directory)))];
-  const cache = createTypeCache(clock, log);
+  const cache = createTypeCache(clock, log, options.shipped);
   const list = createTypeDirectories({ log, cache }, directories);
   let listed: { readonly names: readonly string[]; readonly at: number } | undefined;
 

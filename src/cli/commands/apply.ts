@@ -43,7 +43,7 @@ const applyFlags = {
 export class Apply extends Command {
   static override summary = "Store task types and their schedules in the cluster.";
   static override description = [
-    "Every node can then run the types, with the files that `files_to_include` matches. A node's own file of the same name takes precedence. The `[[schedule]]` tables of each file are created, updated and removed. See docs/task-types.md#cluster-types.",
+    "Every node can then run the types, with the files that `files_to_include` matches. It fails while a node has its own, different file of the same name. The `[[schedule]]` tables of each file are created, updated and removed. See docs/task-types.md#cluster-types.",
     "All files are checked first, and nothing changes if one is invalid. Applying the same files again changes nothing, and finishes an interrupted apply. It needs the admin scope.",
   ].join("\n\n");
   static override examples = [

@@ -124,8 +124,11 @@ export function renderTypes(types: readonly TaskTypeView[], screen: ListScreen):
 /** A difference between nodes comes first, because a narrow terminal cuts the end. */
 function typeRemark(type: TaskTypeView): string {
   const text = type.valid ? typeSummary(type) : (type.problems[0]?.message ?? "");
+  const clash = type.clashes && `clashes with a file on ${Object.keys(type.clashes).join(", ")}`;
   const difference =
-    typeDifference(type) ?? (type.overridesCluster ? "overrides the cluster type" : undefined);
+    clash ??
+    typeDifference(type) ??
+    (type.overridesCluster ? "overrides the cluster type" : undefined);
   const notes = [...(type.paused ? ["[paused]"] : []), ...(difference ? [`[${difference}]`] : [])];
   return notes.length === 0 ? text : [...notes, text].join(" ").trimEnd();
 }

@@ -59,6 +59,7 @@ const member = Type.Object({
   gpuSlots: Type.Optional(group),
   types: namedTexts,
   invalidTypes: Type.Optional(namedTexts),
+  clashingFiles: Type.Optional(namedTexts),
   cordoned: Type.Boolean(),
   draining: Type.Optional(Type.Boolean()),
   leaving: Type.Optional(Type.Boolean()),

@@ -32,9 +32,17 @@ export const TaskTypeAnswer = Type.Object(
         "A node's own file, a type that the cluster stores, or one that a plug-in offers.",
     }),
     overridesCluster: Type.Boolean({
-      description: "Whether this file hides a cluster type of the same name.",
+      description:
+        "Whether the node runs this file instead of a cluster type, because it accepts none.",
       examples: [false],
     }),
+    clashes: Type.Optional(
+      Type.Record(Type.String(), Type.String(), {
+        description:
+          "By node: its own file that differs from this cluster type. Such a node takes none of the type's tasks.",
+        examples: [{ otter: "/srv/task-types/report.toml" }],
+      }),
+    ),
     paused: Type.Boolean({
       description: "Whether its tasks are kept from starting.",
       examples: [false],

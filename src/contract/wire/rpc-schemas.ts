@@ -258,16 +258,20 @@ const typeProblem = Type.Object({
   column: Type.Optional(Type.Integer()),
 });
 
+const typeDocument = Type.Union([Type.Record(text, Type.Unknown()), Type.Null()]);
+
 /** A task type file as reported to other nodes, without the parsed type that its node runs. */
 const typeEntry = Type.Object({
   missingSecrets: Type.Optional(listOf(text)),
   source: Type.Optional(Type.Literal("cluster")),
   includes: Type.Optional(listOf(fileReference)),
+  isShipped: Type.Optional(Type.Literal(true)),
+  ownFile: Type.Optional(Type.Object({ configFile: text, document: typeDocument })),
   name: text,
   configFile: text,
   digest: text,
   loadedAt: milliseconds,
-  document: Type.Union([Type.Record(text, Type.Unknown()), Type.Null()]),
+  document: typeDocument,
   problems: listOf(typeProblem),
 });
 
@@ -321,7 +325,11 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("spec"), spec }),
   Type.Object({ kind: Type.Literal("channel-test"), id: text, channel: text, node: text }),
   Type.Object({ kind: Type.Literal("deliveries"), deliveries: listOf(delivery) }),
-  Type.Object({ kind: Type.Literal("type"), entry: Type.Optional(typeEntry) }),
+  Type.Object({
+    kind: Type.Literal("type"),
+    entry: Type.Optional(typeEntry),
+    acceptsClusterTypes: Type.Optional(Type.Boolean()),
+  }),
   Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),
   Type.Object({ kind: Type.Literal("tokens"), tokens: listOf(accessToken) }),
   Type.Object({ kind: Type.Literal("sheets"), sheets: listOf(sheet) }),

@@ -78,6 +78,8 @@ export interface Member {
   readonly types: Readonly<Record<string, string>>;
   /** The same for the types that fail to load. */
   readonly invalidTypes?: Readonly<Record<string, string>>;
+  /** The paths of its own files that differ from the cluster type of their name, by that name. */
+  readonly clashingFiles?: Readonly<Record<string, string>>;
   /** An operator has told the node to accept no new tasks. */
   readonly cordoned: boolean;
   /** It is cordoned, and preempts its preemptible tasks. */

@@ -224,7 +224,11 @@ export type RpcResponse =
   | { readonly kind: "gpus"; readonly report: GpuReport }
   | { readonly kind: "commands"; readonly commands: readonly OpenCommand[] }
   | { readonly kind: "spec"; readonly spec: TaskSpec }
-  | { readonly kind: "type"; readonly entry?: Omit<TypeEntry, "type"> }
+  | {
+      readonly kind: "type";
+      readonly entry?: Omit<TypeEntry, "type">;
+      readonly acceptsClusterTypes?: boolean;
+    }
   /** `isCut` means that the list was truncated to fit a frame; request the rest with `skip`. */
   | {
       readonly kind: "workers";

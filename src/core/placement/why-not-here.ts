@@ -2,6 +2,7 @@ import { fitOf } from "../resources/room.ts";
 import { whyTooLargeHere } from "../resources/why-no-room.ts";
 import type { Needs } from "../spec/needs.ts";
 import { isSubmittedType, fileRequirements } from "../spec/submitted-file.ts";
+import { describeClash } from "../task-type/type-entry.ts";
 import { isOpenTo, missingTags } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem } from "./why-no-driver.ts";
 import {
@@ -23,6 +24,8 @@ export function whyNotHere(
 ): string {
   if (typeFault === "missing") return describeMissingType(needs.type);
   if (typeFault === "invalid") return `its task type ${needs.type} failed to load`;
+  if (typeFault !== undefined && "ownFile" in typeFault)
+    return describeClash(needs.type, typeFault.ownFile);
   if (typeFault !== undefined) return `lacks the secret ${typeFault.secrets.join(", ")}`;
   const working = groups.filter((group) => group.total > 0 && isOpenTo(group, needs));
   if (working.length === 0) return whyNoWorkers(needs, groups);

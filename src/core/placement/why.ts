@@ -9,6 +9,7 @@ import { whyUnavailable } from "../resources/why-no-gpu.ts";
 import { whyNoRoom, whyTooLarge } from "../resources/why-no-room.ts";
 import { type Needs, hasOwnSecrets } from "../spec/needs.ts";
 import { isSubmittedType, fileRequirements } from "../spec/submitted-file.ts";
+import { describeClash } from "../task-type/type-entry.ts";
 import { isOpenTo, missingTags, needsGpus, type SlotKind, suits } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem, describeJobsInUse } from "./why-no-driver.ts";
 
@@ -35,7 +36,12 @@ export interface WorkerGroup extends WorkerKind, SlotKind {
 }
 
 /** Why the task's type cannot run here; undefined if it can. */
-export type TypeFault = "missing" | "invalid" | { readonly secrets: readonly string[] } | undefined;
+export type TypeFault =
+  | "missing"
+  | "invalid"
+  | { readonly secrets: readonly string[] }
+  | { readonly ownFile: string }
+  | undefined;
 
 /** A phrase that explains why a claimable task is not running; empty if nothing blocks it. */
 export function whyWaiting(
@@ -47,6 +53,8 @@ export function whyWaiting(
   if (typeFault === "invalid") {
     return `the task type ${needs.type} failed to load (blanket validate ${needs.type})`;
   }
+  if (typeFault !== undefined && "ownFile" in typeFault)
+    return `the node ${describeClash(needs.type, typeFault.ownFile)}`;
   if (typeFault !== undefined) return describeMissingSecrets(needs.type, typeFault.secrets);
   const able = groups.filter((group) => canRun(needs, group));
   const open = able.filter(acceptsTasks);

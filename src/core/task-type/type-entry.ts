@@ -1,3 +1,4 @@
+import { sameData } from "../compare.ts";
 import type { FileReference } from "../spec/file-reference.ts";
 import type { TaskType, TypeProblem } from "./task-type.ts";
 
@@ -21,6 +22,25 @@ export interface TypeEntry {
   readonly source?: "cluster";
   /** A cluster type's included files. They take the place of the globs in `files_to_include`. */
   readonly includes?: readonly FileReference[];
+  /** It comes with Blanket, so a cluster type of its name replaces it. */
+  readonly isShipped?: true;
+  /** Set in a cluster type if this node also has a file, or a plug-in's type, of its name. */
+  readonly ownFile?: OwnFile;
+}
+
+export type OwnFile = Pick<TypeEntry, "configFile" | "document">;
+
+/** The path of the node's own file, if it says something else than the cluster type's `document`. */
+export function clashingFile(
+  ownFile: OwnFile | undefined,
+  document: TypeEntry["document"],
+): string | undefined {
+  return ownFile && !sameData(ownFile.document, document) ? ownFile.configFile : undefined;
+}
+
+/** Follows the name of a node. */
+export function describeClash(type: string, path: string): string {
+  return `has its own file ${path}, which differs from the cluster type ${type}; delete or rename that file`;
 }
 
 /** The part of an entry that depends only on the name and the text. */

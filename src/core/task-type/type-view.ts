@@ -6,8 +6,10 @@ export interface TaskTypeView {
   readonly name: string;
   /** Where the type is defined. */
   readonly source: "file" | "cluster" | "plugin";
-  /** Whether this file hides a cluster type of the same name. */
+  /** Whether the node runs this file instead of a cluster type, because it accepts none. */
   readonly overridesCluster?: boolean;
+  /** By node name: the path of an own file that differs from this cluster type. */
+  readonly clashes?: Readonly<Record<string, string>>;
   /** Whether `blanket pause type` keeps its tasks from starting. */
   readonly paused: boolean;
   /** Absolute path on the responding node, `cluster:NAME` or `plugin:NAME`. */

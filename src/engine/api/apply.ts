@@ -1,8 +1,9 @@
 import { personOf } from "../../core/access/person.ts";
 import { sameData } from "../../core/compare.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
+import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import {
   type AppliedType,
@@ -23,7 +24,7 @@ import { isSubmittedType, authorOf } from "../../core/spec/submitted-file.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
-import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
+import { type LoadedType, type TypeEntry, clashingFile } from "../../core/task-type/type-entry.ts";
 import type { ApplyControl, TypeUpdate } from "../../ports/control/task-types.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
@@ -74,6 +75,7 @@ async function applyType(
   const loaded = ports.types.parse(name, toml);
   const type = checkedType(deps, update, loaded);
   assertHookNamesFree(deps, type);
+  const silent = await assertNoClash(deps, loaded);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
   const wanted = { type: name, schedules: type.schedules ?? [], by, owner, moving, adopts };
@@ -107,7 +109,8 @@ async function applyType(
       ...losses,
       ...wrapperWarnings(type.command.source),
       ...sourceWarnings(update, before),
-      ...(await warningsFor(deps, type)),
+      ...silent.map((node) => `${node} did not respond, so it may get the type ${name} later`),
+      ...warningsFor(deps, type),
       ...nestingWarnings(deps, name, loaded),
       ...(isSame(before) ? [] : runsOf(deps, name)),
     ],
@@ -165,23 +168,43 @@ function invalidType(name: string, problems: LoadedType["problems"]): BlanketErr
   return new BlanketError("TYPE_INVALID", message, { type: name, problems });
 }
 
-async function warningsFor(deps: ApplyApiDeps, type: TaskType): Promise<readonly string[]> {
-  const { ports, options, members, named } = deps;
+/**
+ * Returns the names of the nodes that did not respond. They check when they get the type.
+ * @throws TYPE_CLASH if a live node has its own file with the type's name and other content
+ */
+async function assertNoClash(
+  deps: ApplyApiDeps,
+  { name, document }: LoadedType,
+): Promise<readonly string[]> {
+  const { ports, options, members } = deps;
+  const clashes = new Map<string, string>();
+  const silent: string[] = [];
+  function check(node: string, entry: TypeEntry | undefined): void {
+    const isOwn = entry?.source === undefined && !entry?.isShipped && entry?.digest !== "";
+    const path = clashingFile(isOwn ? entry : entry?.ownFile, document);
+    if (path !== undefined) clashes.set(node, path);
+  }
+  async function ask(node: NodeId): Promise<void> {
+    const request = { kind: "type", name } as const;
+    const answer = await callNode(deps, node, request, "type").catch(undefinedIf("NODE_AWAY"));
+    // A node of the baseline release tells this only by gossip.
+    const accepts = answer?.acceptsClusterTypes ?? !members.find(node)?.member.refusesFiles;
+    if (answer === undefined) silent.push(members.nameOf(node));
+    else if (accepts) check(members.nameOf(node), answer.entry);
+  }
+  if (options.acceptClusterTypes !== false) check(options.name, ports.types.lookup(name));
+  await Promise.all(members.others().map(ask));
+  if (clashes.size === 0) return silent.toSorted();
+  const places = [...clashes].map(([node, path]) => `${path} on ${node}`).toSorted();
+  const message = `the type ${name} was not applied, because a node has its own, different file of that name: ${listed(places)}; delete or rename that file, or give your type another name.`;
+  throw new BlanketError("TYPE_CLASH", message, { type: name, files: Object.fromEntries(clashes) });
+}
+
+function warningsFor(deps: ApplyApiDeps, type: TaskType): readonly string[] {
+  const { options, named } = deps;
   const { name } = type;
-  const override = (node: string, entry?: TypeEntry) =>
-    entry === undefined || entry.source === "cluster" || entry.digest === ""
-      ? []
-      : [`${node} uses its own file ${entry.configFile} instead of the cluster type ${name}`];
-  const others = members.others().map((node) =>
-    callNode(deps, node, { kind: "type", name }, "type").then(
-      ({ entry }) => override(members.nameOf(node), entry),
-      () => [`${members.nameOf(node)} did not respond, so it may get the type ${name} later`],
-    ),
-  );
   const missing = type.secrets.filter((secret) => named.get("secret", secret) === undefined);
   return [
-    ...override(options.name, ports.types.lookup(name)),
-    ...(await Promise.all(others)).flat(),
     ...(options.acceptClusterTypes === false
       ? [`${options.name} does not run cluster types, because accept_cluster_types is false`]
       : []),

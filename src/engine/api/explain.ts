@@ -235,12 +235,16 @@ function whyAsleep({ members }: ExplainDeps, node: NodeView, needs: Needs): stri
   return describeWake(node.wakeOnLan, members.time());
 }
 
-/** Gossip does not say why a peer cannot run a type, but the same file fails in the same way. */
+/** Gossip does not say why a peer's type fails to load, but the same file fails in the same way. */
 function peerFault(peer: Member | undefined, type: string, own: TypeEntry | undefined): TypeFault {
   if (offersType(peer, type)) return undefined;
+  const ownFile = peer?.clashingFiles?.[type];
+  if (ownFile !== undefined) return { ownFile };
   const digest = peer?.invalidTypes?.[type];
   if (digest === undefined) return "missing";
-  return (digest === own?.digest ? typeFault(own) : undefined) ?? "invalid";
+  if (digest !== own?.digest) return "invalid";
+  const { ownFile: _ownFile, ...shared } = own;
+  return typeFault(shared) ?? "invalid";
 }
 
 /**

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { noSuchType } from "../../core/spec/type-name.ts";
-import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import { type TypeEntry, clashingFile } from "../../core/task-type/type-entry.ts";
 import type { ClusterType, TypeControl } from "../../ports/control/task-types.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
@@ -31,7 +31,18 @@ export function createTypeApi(deps: TypeApiDeps): TypeControl {
 
   function view(entry: TypeEntry, isLocal: boolean): ClusterType {
     const own = isLocal ? { [options.name]: entry.digest } : {};
-    return { ...entry, nodes: { ...own, ...nodesWith(entry.name) } };
+    return { ...entry, nodes: { ...own, ...nodesWith(entry.name) }, ...clashesOf(entry, isLocal) };
+  }
+
+  function clashesOf({ name, ownFile, document }: TypeEntry, isLocal: boolean) {
+    const clashes: Record<string, string> = {};
+    const own = isLocal ? clashingFile(ownFile, document) : undefined;
+    if (own !== undefined) clashes[options.name] = own;
+    for (const id of members.others()) {
+      const path = members.find(id)?.member.clashingFiles?.[name];
+      if (path !== undefined) clashes[members.nameOf(id)] = path;
+    }
+    return Object.keys(clashes).length === 0 ? {} : { clashes };
   }
 
   /** Fetches the type from the first peer that has it. @throws NODE_AWAY if it does not respond */

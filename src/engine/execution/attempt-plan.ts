@@ -12,7 +12,7 @@ import { isInputFile } from "../../core/spec/group-files.ts";
 import { isPack } from "../../core/spec/kinds.ts";
 import { isSubmittedType, refusesFiles, runTypeName } from "../../core/spec/submitted-file.ts";
 import { attemptKey, type JournalStarting, noBootId } from "../../core/store/journal.ts";
-import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import { type TypeEntry, clashingFile } from "../../core/task-type/type-entry.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { TaskCredentialDeps } from "../access/task-credential.ts";
@@ -267,6 +267,8 @@ function isWanted({ session, replica }: AttemptPlanDeps, task: LiveTask): boolea
 export function typeFault(entry: TypeEntry | undefined): TypeFault {
   if (entry === undefined) return "missing";
   if (entry.type === undefined) return "invalid";
+  const ownFile = clashingFile(entry.ownFile, entry.document);
+  if (ownFile !== undefined) return { ownFile };
   return entry.missingSecrets && { secrets: entry.missingSecrets };
 }
 

@@ -10,6 +10,7 @@ import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { toOccupancy } from "../../core/resources/room.ts";
 import { refusesFiles } from "../../core/spec/submitted-file.ts";
 import { isTypeName } from "../../core/spec/type-name.ts";
+import { clashingFile, type TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { firstThatFit } from "../base/frame-size.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -67,6 +68,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         ...slotFacts(workers),
         types: Object.fromEntries(types.map(({ name, digest }) => [name, digest])),
         invalidTypes: Object.fromEntries(invalid.map(({ name, digest }) => [name, digest])),
+        ...clashFacts(invalid),
         cordoned: isCordoned,
         draining: session.isDraining,
         ...leavingFacts(session),
@@ -122,6 +124,15 @@ function vitalsOf(deps: LocalMemberDeps, lastEvent: number): Vitals {
     ...(deps.following.isOn() && { follows: true }),
     told: { boot: session.boot, number: lastEvent },
   };
+}
+
+function clashFacts(entries: readonly TypeEntry[]): Partial<MemberFacts> {
+  const clashes = entries.flatMap(({ name, ownFile, document }) => {
+    const path = clashingFile(ownFile, document)?.slice(-limits.memberTextMax).toWellFormed();
+    return path === undefined ? [] : [[name, path] as const];
+  });
+  if (clashes.length === 0) return {};
+  return { clashingFiles: Object.fromEntries(clashes.slice(0, limits.memberUnappliedMax)) };
 }
 
 function leavingFacts({ isLeaving, hoursSentTo }: Session): Partial<MemberFacts> {

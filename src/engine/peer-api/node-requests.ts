@@ -135,11 +135,11 @@ function changeStatus(
   return request.isDraining ? localStatus.drain() : localStatus.cordon(request.isCordoned);
 }
 
-function typeResponse({ ports }: NodeRequestsDeps, name: string): RpcResponse {
+function typeResponse({ ports, options }: NodeRequestsDeps, name: string): RpcResponse {
   const found = ports.types.lookup(name);
   if (found === undefined) return { kind: "type" };
   const { type: _type, ...entry } = found;
-  return { kind: "type", entry };
+  return { kind: "type", entry, acceptsClusterTypes: options.acceptClusterTypes !== false };
 }
 
 /** These ask for what only this node knows. */

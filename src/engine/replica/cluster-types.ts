@@ -14,32 +14,38 @@ export function clusterEntry(files: Types, name: string, stored: StoredType): Ty
   };
 }
 
-/** Adds the types that the cluster stores to a node's own files, which take precedence. */
+/** Adds the types that the cluster stores. Each notes the node's own file of its name. */
 export function withClusterTypes(files: Types, named: NamedIndex): Types {
-  const parsed = new WeakMap<StoredType, TypeEntry>();
+  /** An entry keeps its identity until the type or the own file changes. */
+  const parsed = new WeakMap<StoredType, { own: TypeEntry | undefined; entry: TypeEntry }>();
+
+  function ownFileOf(name: string): TypeEntry | undefined {
+    const own = files.lookup(name);
+    if (own === undefined || own.isShipped) return undefined;
+    // An unreadable directory yields an entry without a digest for every name.
+    return own.digest !== "" || files.names().includes(name) ? own : undefined;
+  }
 
   function entryOf(name: string, stored: StoredType): TypeEntry {
-    const entry = parsed.get(stored) ?? clusterEntry(files, name, stored);
-    parsed.set(stored, entry);
+    const own = ownFileOf(name);
+    const cached = parsed.get(stored);
+    if (cached !== undefined && cached.own === own) return cached.entry;
+    const ownFile = own && { configFile: own.configFile, document: own.document };
+    const entry = { ...clusterEntry(files, name, stored), ...(ownFile && { ownFile }) };
+    parsed.set(stored, { own, entry });
     return entry;
   }
 
   return {
     ...files,
     lookup(name) {
-      const own = files.lookup(name);
       const stored = named.get("type", name);
-      if (stored === undefined) return own;
-      // An unreadable directory yields an entry without a digest for every name.
-      const isFile = own !== undefined && (own.digest !== "" || files.names().includes(name));
-      return isFile ? own : entryOf(name, stored);
+      return stored === undefined ? files.lookup(name) : entryOf(name, stored);
     },
     all() {
-      const own = files.all();
-      const taken = new Set(own.map(({ name }) => name));
-      const others = named.all("type").filter(({ name }) => !taken.has(name));
-      const all = [...own, ...others.map(({ name, value }) => entryOf(name, value))];
-      return all.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+      const own = files.all().filter(({ name }) => named.get("type", name) === undefined);
+      const stored = named.all("type").map(({ name, value }) => entryOf(name, value));
+      return [...own, ...stored].toSorted((a, b) => (a.name < b.name ? -1 : 1));
     },
     names: () =>
       [...new Set([...files.names(), ...named.all("type").map(({ name }) => name)])].toSorted(),

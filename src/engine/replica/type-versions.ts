@@ -69,7 +69,7 @@ export function createTypeVersions(hash: Hash, current: Types, named: NamedIndex
     const { entry, version } = pinOf(name) ?? {};
     if (entry === undefined || wanted === undefined || wanted === version) return entry;
     const isCluster = entry.source === "cluster";
-    // A node's own file overrides a cluster type, and a node never runs another's own file.
+    // A node may refuse cluster types, and never runs another's own file.
     if (wanted.startsWith("cluster:") !== isCluster) return entry;
     return known.get(`${name}/${wanted}`) ?? (isCluster ? undefined : entry);
   }

@@ -87,7 +87,7 @@ function fromOtherVariables(environment: Environment) {
 }
 
 /** Beside `src` and `dist` alike. */
-const shippedTypes = fileURLToPath(new URL("../../../task-types", import.meta.url));
+export const shippedTypes = fileURLToPath(new URL("../../../task-types", import.meta.url));
 
 /** A host name may hold what a node's name may not; what is left still tells machines apart. */
 function defaultName(hostName: string): string {

@@ -12,6 +12,8 @@ import type { ResultFile } from "../files.ts";
 export interface ClusterType extends TypeEntry {
   /** The digest of the type file on each node that has it. */
   readonly nodes: Readonly<Record<string, string>>;
+  /** By node name: the path of an own file that differs from this cluster type. */
+  readonly clashes?: Readonly<Record<string, string>>;
 }
 
 /** Reads the task types of all nodes. */

@@ -12,7 +12,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { waitsForApproval } from "../approvals.ts";
 import { counted } from "../count.ts";
 import { failedTicks } from "../schedule.ts";
-import { typeDifference } from "../type-difference.ts";
+import { typeDifference, clashTexts } from "../type-difference.ts";
 import { findingOn } from "./finding.ts";
 
 const onCluster = findingOn("cluster");
@@ -31,6 +31,7 @@ export function typeFindings(
       const text = `the type ${name} is invalid: ${problems[0]?.message ?? "cannot read its file"}`;
       return finding("bad", "types", text, `blanket validate ${name}`);
     }
+    if (type.clashes) return clashTexts(type).map((text) => finding("bad", "types", text));
     const lack = lackOf(type, node, tags);
     return lack === undefined ? [] : finding("note", "types", `${name} cannot run here: ${lack}`);
   });
@@ -40,7 +41,10 @@ export function typeFindings(
     const text = `the file of ${type.name} ${difference}; copy one version to all of them`;
     return findingOn("type", type.name)("note", "types", text);
   });
-  const able = `${types.length - unable.length} of ${types.length} can run here`;
+  const usable = types.filter(
+    (type) => type.valid && !type.clashes?.[node] && lackOf(type, node, tags) === undefined,
+  );
+  const able = `${usable.length} of ${types.length} can run here`;
   return [findingOn("node", node)("ok", "types", able), ...unable, ...differing];
 }
 

@@ -166,5 +166,6 @@ function answerOf(
     valid: view.problems.length === 0,
     problems: view.problems,
     nodes: view.nodes,
+    ...(view.clashes && { clashes: view.clashes }),
   } as const;
 }

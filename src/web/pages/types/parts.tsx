@@ -21,6 +21,12 @@ export function TypeBadge({ type }: { readonly type: TaskTypeView }) {
         Paused
       </Badge>
     );
+  if (type.clashes)
+    return (
+      <Badge tone="danger" icon="alert">
+        Clashes
+      </Badge>
+    );
   if (type.overridesCluster)
     return (
       <Badge tone="warning" icon="alert">

@@ -6,7 +6,7 @@ import { resourcesText } from "../../../core/resources/resources.ts";
 import { placedProblem } from "../../../core/task-type/task-type.ts";
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
 import { declaredPool, declaredResources, gpuChoiceText } from "../../../present/resource-input.ts";
-import { typeDifference } from "../../../present/type-difference.ts";
+import { typeDifference, clashTexts } from "../../../present/type-difference.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onNodes, useQuery } from "../../api/use-query.ts";
@@ -155,6 +155,11 @@ function Notices({ type }: TypeProps) {
           {type.problems.map((problem) => placedProblem(type.configFile, problem)).join("\n")}
         </p>
       )}
+      {type.clashes && (
+        <p class="notice types-lines" data-tone="danger">
+          {clashTexts(type).join("\n")}
+        </p>
+      )}
       {type.paused && (
         <p class="notice" data-tone="warning">
           No task of this type starts on any node until you resume it. Running tasks continue, and
@@ -163,14 +168,13 @@ function Notices({ type }: TypeProps) {
       )}
       {type.overridesCluster && (
         <p class="notice" data-tone="warning">
-          This page shows the file <code>{type.configFile}</code>, which overrides the cluster type
-          of the same name on its node. Delete the file to use the cluster type there.
+          This page shows the file <code>{type.configFile}</code>, because its node accepts no
+          cluster types.
         </p>
       )}
       {difference !== undefined && (
         <p class="notice" data-tone="warning">
-          The type {difference}. A node's own file overrides the cluster type, and a task uses the
-          version of the node that runs it.
+          The type {difference}. A task uses the version of the node that runs it.
         </p>
       )}
     </>

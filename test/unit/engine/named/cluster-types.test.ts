@@ -101,11 +101,14 @@ test("a refused file changes nothing", async () => {
   expect(await at(async (control) => control.appliedTypes())).toEqual(["first"]);
 });
 
-test("a node's own file wins, and each such node is named", async () => {
+test("a type is refused while nodes have their own, different file of its name", async () => {
   const { at, apply } = await start("rabbit", "otter");
-  const { warnings, versionHash } = await apply(`${plain}# other`, { name: "plain" });
-  expect(warnings).toEqual([expect.stringMatching(/^rabbit /), expect.stringMatching(/^otter /)]);
-  expect((await at((control) => control.type("plain"))).digest).not.toBe(versionHash);
+  const files = { rabbit: expect.any(String), otter: expect.any(String) };
+  for (const isDryRun of [true, false]) {
+    const applied = apply(`${plain}description = "other"`, { name: "plain", isDryRun });
+    await expect(applied).rejects.toMatchObject({ code: "TYPE_CLASH", details: { files } });
+  }
+  expect(await at(async (control) => control.appliedTypes())).toEqual([]);
 });
 
 test("a cluster type needs its secrets", async () => {
