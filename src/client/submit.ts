@@ -31,6 +31,8 @@ export interface NewTask extends UserFieldsBody {
   readonly array?: NewArray;
   /** Starts one member on each of this many nodes together, or none. */
   readonly gang?: number;
+  /** With `here`: tells your directory from other copies. See docs/protocol.md#local-directories. */
+  readonly cwdId?: string;
 }
 
 type Value = string | number | boolean;
@@ -77,9 +79,10 @@ export async function submitTask(
   given: NewTask,
   signal?: AbortSignal,
 ): Promise<SubmittedTask> {
-  const task = withKey(given, http);
+  const { cwdId, ...task } = withKey(given, http);
+  const headers = cwdId === undefined ? {} : { "blanket-cwd-id": cwdId };
   const request = requestOf("POST /task/", {}, bodyOf(task), timeoutFor(task));
-  return readAnswer(http.url, await sendKeyed(http, { ...request, signal }, [task]));
+  return readAnswer(http.url, await sendKeyed(http, { ...request, headers, signal }, [task]));
 }
 
 /** Sends a submission. Retries transient failures only if every task has an idempotency key. */

@@ -58,6 +58,9 @@ export const privateFilesFeature = "private-files";
 /** Tasks that keep the limits of their token, and pass them to their members and cleanups. */
 export const rightsFeature = "rights";
 
+/** A node takes no task of `--here` in another copy of its directory, whatever its options. */
+export const sameDirectoryFeature = "same-directory";
+
 /** The sealed environment of `run --here --detach`. */
 export const sealedFeature = "sealed-environment";
 
@@ -158,7 +161,11 @@ export const baselineFeatures: readonly string[] = [
 ];
 
 /** Append new features here. A name that was released must keep its meaning. */
-export const supportedFeatures: readonly string[] = [...baselineFeatures, taskSecretsFeature];
+export const supportedFeatures: readonly string[] = [
+  ...baselineFeatures,
+  taskSecretsFeature,
+  sameDirectoryFeature,
+];
 
 /** Whether a node that announces these features is older than the baseline release. */
 export function isTooOld(announced: readonly string[] | undefined): boolean {

@@ -39,7 +39,7 @@ import { createExpiredKeys } from "./retention/expired-keys.ts";
 import { createUploadPruner } from "./retention/unused-uploads.ts";
 import { createClaimKey } from "./submission/claim-key.ts";
 import { createCreator } from "./submission/create.ts";
-import { createDirectorySurvey } from "./submission/local-directories.ts";
+import { createLocalDirectories } from "./submission/local-directories.ts";
 import { createKeyedSubmitter } from "./submission/submit-keyed.ts";
 import { createSubmitter } from "./submission/submit.ts";
 import { createCheckpoints } from "./tasks/checkpoint.ts";
@@ -123,12 +123,13 @@ function createDispatchServices(
   const health = createHealth(node, () => picker.pick());
   const absentDirectories = createAbsentDirectories(node, () => picker.reconsiderHeld());
   node.startHooks.add(createPersonHook(node));
-  node.startHooks.add(createUnsealHook({ ...node, absentDirectories }));
+  node.startHooks.add(absentDirectories.startHook);
+  node.startHooks.add(createUnsealHook(node));
   node.startHooks.add(createSecretsHook(node));
   const fairShare = createFairShare(node);
   const execution = {
     ...node,
-    surveyDirectory: createDirectorySurvey(node),
+    localDirectories: createLocalDirectories(node),
     absentDirectories: lifecycle.add(absentDirectories),
     absentAccounts: lifecycle.add(createAbsentAccounts(node, () => picker.pick())),
     gangs,

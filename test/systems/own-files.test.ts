@@ -26,11 +26,13 @@ test("--here -d does not run the old checkout of another machine", async () => {
   for (const node of ["", "-u ssh://bea@otter"]) {
     const { out, err } = await run(`--array 1-6 ${node}`);
     expect(out.match(/new|old/g), err).toEqual(Array(6).fill("new"));
-    expect(err).toContain("/home/bea/proj is a different directory on otter, so the task will not");
+    const attached = await here.run(`cd proj; blanket run --here ${node} -- sh t.sh`);
+    expect(attached.out, attached.err).toBe("new\n");
   }
   const named = await run("-t node:otter");
-  expect(named.out).toBe("old\n");
-  expect(named.err).toContain("it uses those files, not yours");
+  expect(named).toMatchObject({ code: 2, out: "" });
+  expect(named.err).toContain("/home/bea/proj is a different directory on otter");
+  expect((await run("-t node:otter --cwd /home/bea/proj")).out).toBe("old\n");
 });
 
 test("a task avoids a machine that its person has never logged in to", async () => {

@@ -17,7 +17,7 @@ export async function checkWorkingDirectory(path: string): Promise<void> {
     const problem = problems[errno] ?? `cannot be entered (${errno})`;
     throw new BlanketError(
       "FILE_UNKNOWN",
-      `the working directory ${path} ${problem} on this node; fix it, retry with another --cwd, or use tags to choose a node that has it.`,
+      `the working directory ${path} ${problem} on this node; fix it, or retry with another --cwd.`,
       { path },
       error,
     );

@@ -43,10 +43,15 @@ export function assertHereWorks(): void {
 /** The fields of a task that is queued with `--here`. `cwd` is the value of `--cwd`. */
 export async function sealedFields(cwd: string | undefined) {
   assertHereWorks();
-  const { directoryId } = await import("../../config/directory-id.ts");
   const { directoryIdVariable } = await import("../../core/placement/local-directory.ts");
-  const id = cwd === undefined && { [directoryIdVariable]: await directoryId(".") };
+  const id = { [directoryIdVariable]: await ownDirectoryId(cwd !== undefined) };
   return { cwd: process.cwd(), sealedEnvironment: { ...environmentToSeal(), ...id } };
+}
+
+/** A directory that `--cwd` names may be any node's own copy. */
+export async function ownDirectoryId(isNamed: boolean): Promise<string> {
+  if (isNamed) return (await import("../../core/placement/local-directory.ts")).anyDirectoryId;
+  return (await import("../../config/directory-id.ts")).directoryId(".");
 }
 
 /** The variables for `--detach`, which sends them in its submission. @throws BODY_TOO_LARGE */

@@ -16,7 +16,7 @@ import { interruptedExitCode, say, stopSignal } from "../terminal/terminal.ts";
 import { attachTo } from "./attach.ts";
 import { hasTerminal } from "./console.ts";
 import { isConnectionSilent } from "./notices.ts";
-import { ownEnvironment } from "./own-environment.ts";
+import { ownDirectoryId, ownEnvironment } from "./own-environment.ts";
 import { explainsWait } from "./waiting.ts";
 
 interface Steps {
@@ -30,7 +30,10 @@ interface Steps {
 export async function runAttached(
   client: Client,
   flags: Partial<
-    Record<"interactive" | "here" | "file" | "each" | "json" | "key" | "wait" | "follow", unknown>
+    Record<
+      "interactive" | "here" | "cwd" | "file" | "each" | "json" | "key" | "wait" | "follow",
+      unknown
+    >
   >,
   { submit, warn, download }: Steps,
 ): Promise<void> {
@@ -39,7 +42,11 @@ export async function runAttached(
   const submitted = await submit({
     interactive: true,
     ...(flags.interactive === true && hasTerminal() && { tty: true }),
-    ...(flags.here === true && { here: true, cwd: process.cwd() }),
+    ...(flags.here === true && {
+      here: true,
+      cwd: process.cwd(),
+      cwdId: await ownDirectoryId(flags.cwd !== undefined),
+    }),
   });
   const signal = early ?? stopSignal();
   try {

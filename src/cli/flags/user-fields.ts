@@ -108,7 +108,7 @@ export const userFieldFlags = {
   cwd: {
     kind: "text",
     value: "DIR",
-    summary: "Run in this directory, which must exist on the node, instead of in the task's own.",
+    summary: "Run in this directory, on a node that has it, instead of in the task's own.",
   },
   stdin: {
     kind: "switch",

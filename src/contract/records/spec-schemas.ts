@@ -27,6 +27,8 @@ export const namedTexts = Type.Record(text, text);
 
 export const resources = Type.Record(text, count);
 
+export const localDirectory = Type.Object({ path: text, node: nodeId, id: text });
+
 export const fileReference = Type.Object({
   path: text,
   sha256: text,
@@ -40,7 +42,7 @@ export const fileReference = Type.Object({
   slice: Type.Optional(Type.Immutable(Type.Tuple([count, count]))),
   isEnvironment: Type.Optional(Type.Literal(true)),
   secret: Type.Optional(text),
-  directory: Type.Optional(Type.Object({ path: text, node: nodeId, id: text })),
+  directory: Type.Optional(localDirectory),
   author: Type.Optional(
     Type.Object({
       owner: text,

@@ -11,6 +11,7 @@ import {
   userFields,
   nodeId,
   taskId,
+  localDirectory,
 } from "./spec-schemas.ts";
 import { rights } from "./token-schema.ts";
 
@@ -63,6 +64,7 @@ export const taskSpec = Type.Object({
   submittedBy: text,
   owner: Type.Optional(text),
   submittedFrom: Type.Optional(taskId),
+  directory: Type.Optional(localDirectory),
   rights: Type.Optional(rights),
   timeoutMsMax: Type.Optional(Type.Integer({ minimum: 1 })),
   account: Type.Optional(text),

@@ -110,6 +110,14 @@ export const submitTask = {
     "Idempotency-Key": Type.Optional(
       Type.String({ description: "An alternative to the field `key`.", examples: [exampleKey] }),
     ),
+    "Blanket-Cwd-Id": Type.Optional(
+      Type.String({
+        description:
+          "With `here`: the id of the client's directory, or `any` for any with that path.",
+        examples: ["1767225600:2049:131074"],
+        maxLength: 100,
+      }),
+    ),
   }),
   answers: {
     201: SubmittedTask,

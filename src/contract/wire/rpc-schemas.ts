@@ -310,7 +310,11 @@ export const answer = Type.Union([
   }),
   Type.Object({ kind: Type.Literal("holding"), heldBytes: count, spareBytes: count }),
   Type.Object({ kind: Type.Literal("account"), exists: Type.Boolean() }),
-  Type.Object({ kind: Type.Literal("directory"), localId: Type.Optional(text) }),
+  Type.Object({
+    kind: Type.Literal("directory"),
+    localId: Type.Optional(text),
+    isAbsent: Type.Optional(Type.Literal(true)),
+  }),
   Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
   Type.Object({
     kind: Type.Literal("usage"),

@@ -214,7 +214,7 @@ export type RpcResponse =
   | { readonly kind: "results"; readonly found?: RemoteResult; readonly tarBytes?: number }
   | { readonly kind: "holding"; readonly heldBytes: number; readonly spareBytes: number }
   | { readonly kind: "account"; readonly exists: boolean }
-  | { readonly kind: "directory"; readonly localId?: string }
+  | { readonly kind: "directory"; readonly localId?: string; readonly isAbsent?: true }
   | { readonly kind: "tail"; readonly tail?: LogTail }
   | {
       readonly kind: "usage";

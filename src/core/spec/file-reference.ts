@@ -31,7 +31,7 @@ export type FileReference = {
   readonly isEnvironment?: true;
   /** With `isEnvironment`: the upload has only this secret, and not the caller's environment. */
   readonly secret?: string;
-  /** With `isEnvironment`: the caller's directory, if it is on a node's own disk. */
+  /** With `isEnvironment`: the caller's directory, which no other copy may replace. */
   readonly directory?: LocalDirectory;
   /** Set by a node on the text of a submitted file. It is in no view. */
   readonly author?: FileAuthor;

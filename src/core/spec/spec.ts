@@ -18,7 +18,7 @@ import type { ArraySpec } from "./array.ts";
 import { assertCheckpointFits } from "./checkpoint-option.ts";
 import type { CleanupRule, CleanupOf } from "./cleanup-rule.ts";
 import type { Dependency } from "./dependency.ts";
-import { type FileReference, hasTimes, undated } from "./file-reference.ts";
+import { type FileReference, hasTimes, undated, type LocalDirectory } from "./file-reference.ts";
 import type { Needs } from "./needs.ts";
 import type { PoolRule } from "./pool-rule.ts";
 import type { Membership, Progress, WorkflowSpec } from "./progress.ts";
@@ -112,6 +112,8 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   readonly owner?: string;
   /** The task that says it submitted this one. Like `owner`, members do not store it. */
   readonly submittedFrom?: TaskId;
+  /** With `here`: the caller's directory, which no other copy may replace. */
+  readonly directory?: LocalDirectory;
   /** Set if a caller with limits, types or `timeout_max` has submitted or changed the task. */
   readonly rights?: Rights;
   /** The `timeout_max` that applied at submission, or an admin's extension of it. */

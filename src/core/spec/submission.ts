@@ -3,7 +3,7 @@ import type { Requirements } from "../features.ts";
 import type { TaskId } from "../ids.ts";
 import type { ArrayRequest } from "./array.ts";
 import type { DependencyRequest } from "./dependency.ts";
-import type { FileReference } from "./file-reference.ts";
+import { type FileReference, type LocalDirectory } from "./file-reference.ts";
 import type { RetryPolicy } from "./spec.ts";
 import type { UserFields } from "./user-fields.ts";
 
@@ -34,6 +34,10 @@ export type QueuedSubmission = Submission & {
   readonly submittedFrom?: TaskId | undefined;
   readonly rights?: Rights | undefined;
   readonly person?: Person;
+  /** With `here`: the id of the caller's directory. */
+  readonly cwdId?: string;
+  /** Takes the place of `cwdId`. */
+  readonly directory?: LocalDirectory;
   /** Takes the place of `sealedEnvironment`. */
   readonly sealed?: FileReference;
 };

@@ -57,9 +57,9 @@ export function sealedUploadGone(upload: FileReference): BlanketError {
   return new BlanketError("FILES_GONE", `no node has ${what}; ${advice}.`);
 }
 
-/** Only nodes that have this directory take the task. With another task, its attempt fails. */
-export function requiredDirectory(spec: Pick<TaskSpec, "cwd" | "files">): string | undefined {
-  return spec.cwd !== undefined && sealedEnvironmentOf(spec) ? spec.cwd : undefined;
+/** The task waits for a node that has this directory, even if there is none. */
+export function requiredDirectory(spec: TaskSpec): string | undefined {
+  return spec.cwd !== undefined && hasCallersEnvironment(spec) ? spec.cwd : undefined;
 }
 
 /** Whether the task comes from `run --here`, with or without `--detach`. */

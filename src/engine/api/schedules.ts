@@ -60,7 +60,12 @@ import { scheduledSpec } from "../submission/checked-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "../submission/timeout-max.ts";
 import { assertDeclared } from "./input-rules.ts";
-import { type SealDeps, sealSchedule, withStoredSeals } from "./seal-environment.ts";
+import {
+  assertDirectoryShared,
+  type SealDeps,
+  sealSchedule,
+  withStoredSeals,
+} from "./seal-environment.ts";
 
 interface ScheduleApiDeps extends ScheduleStatusDeps {
   readonly options: EngineOptions;
@@ -232,7 +237,7 @@ function assertSame(name: string, before: Schedule, { definition }: ScheduleSett
 }
 
 async function save(
-  deps: ScheduleApiDeps,
+  deps: ScheduleApiDeps & SealDeps,
   name: string,
   by: string,
   settingsFor: (before: Schedule | undefined) => Promise<ScheduleSettings>,
@@ -256,6 +261,7 @@ async function save(
     if (!isAdmin(settings)) assertOwnTimeout(deps, spec);
     assertClusterSupports(deps, spec);
     await assertDriversRunPerson(ports, spec);
+    await assertDirectoryShared(deps, spec, next.definition.nodes);
     assertPoolKnown(spec, (pool) => deps.named.get("pool", pool));
     assertGangFitsPool(spec, (pool) => deps.named.get("pool", pool));
     warnings = [

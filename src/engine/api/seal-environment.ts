@@ -1,13 +1,14 @@
-import { runsAs } from "../../core/access/person.ts";
+import type { Person } from "../../core/access/owner.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { taskSecretsFeature } from "../../core/features.ts";
 import { hexOf } from "../../core/ids.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
-import { directoryIdVariable } from "../../core/placement/local-directory.ts";
+import { directoryIdVariable, directoryNeed } from "../../core/placement/local-directory.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { ScheduleSettings } from "../../core/schedule/change.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
@@ -19,14 +20,13 @@ import {
   tooStrictToSeal,
 } from "../../core/task/sealed-environment.ts";
 import type { Secrets } from "../access/secrets.ts";
-import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { unseal } from "../execution/caller-environment.ts";
 import { storeText } from "../files/blob-text.ts";
+import type { Plans } from "../groups/plans.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import type { Replica } from "../replica/replica.ts";
-import { directoryWarnings, type SurveyDirectory } from "../submission/local-directories.ts";
-import type { Accepted, Submitter } from "../submission/submit.ts";
+import type { LocalDirectories } from "../submission/local-directories.ts";
 import { fetchInputRules, type InputRulesDeps, assertDeclared } from "./input-rules.ts";
 
 export interface SealSecretsDeps extends InputRulesDeps {
@@ -35,35 +35,47 @@ export interface SealSecretsDeps extends InputRulesDeps {
 }
 
 export interface SealDeps extends SealSecretsDeps {
-  readonly absentDirectories: AbsentDirectories;
-  readonly surveyDirectory: SurveyDirectory;
-  readonly submitter: Submitter;
+  readonly localDirectories: LocalDirectories;
+  readonly plans: Plans;
 }
 
 const keyBytes = 32;
 
-/** Submits a task with the caller's variables. @throws TASK_UNDECIDED */
-export async function submitSealed(
+/** Replaces the variables and the directory id of a caller of `--here` with what a task stores. */
+export async function sealCaller(
   deps: SealDeps,
-  submission: QueuedSubmission,
-  environment: Environment,
-  submittedBy: string,
-): Promise<Accepted> {
-  const upload = await sealEnvironment(deps, submission.type, environment);
-  const survey = await deps.surveyDirectory(submission, environment[directoryIdVariable]);
-  const sealed = { ...upload, ...(survey.own && { directory: survey.own }) };
-  // Checked first, so that this node can claim the task as it creates it.
-  const account = runsAs(submission.person ?? {});
-  const need = { path: submission.cwd ?? "", ...(account && { account }), bound: survey.own };
-  const isAbsent = await deps.absentDirectories.check(need);
-  const accepted = await deps.submitter.submit({ ...submission, sealed }, submittedBy);
-  if (!accepted.created) return accepted;
-  const { name } = deps.options;
-  const { spec } = accepted.record.decided;
-  const warnings = [...accepted.warnings, ...directoryWarnings(deps, spec, survey)];
-  if (isAbsent && !survey.others.includes(name))
-    warnings.push(`${name} has no directory ${spec.cwd}, so the task waits for a node that has it`);
-  return { ...accepted, warnings };
+  { sealedEnvironment: environment, cwdId, ...submission }: QueuedSubmission,
+): Promise<QueuedSubmission> {
+  const { type, cwd, here, person = {} } = submission;
+  if (environment)
+    return {
+      ...submission,
+      sealed: await sealEnvironment(deps, { type, cwd, person }, environment),
+    };
+  const directory = here && cwd ? await deps.localDirectories.bind(cwd, person, cwdId) : undefined;
+  return directory ? { ...submission, directory } : submission;
+}
+
+/** @throws as `LocalDirectories.assertShared` does */
+export async function assertDirectoryShared(
+  deps: SealDeps,
+  spec: TaskSpec,
+  nodes?: number | "all",
+): Promise<void> {
+  if (directoryNeed(spec)?.bound === undefined) return;
+  await deps.localDirectories.assertShared(spec, await workOf(deps, spec), nodes);
+}
+
+/** A task itself, or the steps of a workflow with the tags that they get from their run. */
+async function workOf(deps: SealDeps, spec: TaskSpec, run = spec): Promise<readonly TaskSpec[]> {
+  if (spec.workflow === undefined) return [spec];
+  const { array, ...single } = spec;
+  const work = array ? [spec] : [];
+  for (const step of await deps.plans.of({ ...single, files: run.files })) {
+    const tags = [...step.spec.tags, ...spec.tags];
+    work.push(...(await workOf(deps, { ...step.spec, tags }, run)));
+  }
+  return work;
 }
 
 /** Replaces the caller's variables and secrets in a schedule's task with sealed uploads. */
@@ -75,9 +87,7 @@ export async function sealSchedule(
   const withSecrets = await sealSecrets(deps, definition.task.type, definition.task);
   const { sealedEnvironment: environment, ...task } = withSecrets;
   if (environment === undefined) return { ...settings, definition: { ...definition, task } };
-  const upload = await sealEnvironment(deps, task.type, environment);
-  const { own } = await deps.surveyDirectory({ ...task, person }, environment[directoryIdVariable]);
-  const files = [...task.files, { ...upload, ...(own && { directory: own }) }];
+  const files = [...task.files, await sealEnvironment(deps, { ...task, person }, environment)];
   return { ...settings, definition: { ...definition, task: { ...task, files } } };
 }
 
@@ -117,28 +127,23 @@ async function isResealed(
   return values !== undefined && sameData(values, await unseal(deps, record, file));
 }
 
-/** Submits a task whose client will send its environment when it attaches. */
-export async function submitHere(
-  deps: SealDeps,
-  submission: QueuedSubmission,
-  submittedBy: string,
-): Promise<Accepted> {
-  const survey = await deps.surveyDirectory(submission, undefined);
-  const accepted = await deps.submitter.submit(submission, submittedBy);
-  const more = directoryWarnings(deps, accepted.record.decided.spec, survey);
-  return { ...accepted, warnings: [...accepted.warnings, ...more] };
-}
-
 async function sealEnvironment(
   deps: SealDeps,
-  type: string,
+  { type, cwd = "", person }: { type: string; cwd?: string | undefined; person: Person },
   environment: Environment,
 ): Promise<FileReference> {
   const { options } = deps;
   // The check of the spec refuses a strict type too, but only after a key has been made.
   const isStrict = !isSubmittedType(type) && (await fetchInputRules(deps, type)).isStrict;
   if (options.strictEnvironment === true || isStrict) throw tooStrictToSeal(type);
-  return { path: ".blanket/environment", ...(await seal(deps, environment)), isEnvironment: true };
+  const directory = await deps.localDirectories.bind(cwd, person, environment[directoryIdVariable]);
+  const blob = await seal(deps, environment);
+  return {
+    path: ".blanket/environment",
+    ...blob,
+    isEnvironment: true,
+    ...(directory && { directory }),
+  };
 }
 
 /** A dry run stores nothing. */

@@ -2,6 +2,7 @@ import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
+import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { createCopyAhead } from "../files/copy-ahead.ts";
 import { findUploads, type FindUploadsDeps } from "../files/find-uploads.ts";
 import type { GroupDriver } from "../groups/driver.ts";
@@ -12,7 +13,12 @@ import type { UploadPruner } from "../retention/unused-uploads.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { arrayVariables } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
-import { type SealDeps, submitHere, submitSealed, sealSecrets } from "./seal-environment.ts";
+import {
+  type SealDeps,
+  assertDirectoryShared,
+  sealCaller,
+  sealSecrets,
+} from "./seal-environment.ts";
 
 interface SubmitApiDeps extends FindUploadsDeps, SealDeps, InputsDeps {
   readonly ports: EnginePorts;
@@ -20,6 +26,7 @@ interface SubmitApiDeps extends FindUploadsDeps, SealDeps, InputsDeps {
   readonly session: Session;
   readonly presenter: TaskPresenter;
   readonly submitter: Submitter;
+  readonly absentDirectories: AbsentDirectories;
   readonly groupDriver: GroupDriver;
   readonly uploadPruner: UploadPruner;
 }
@@ -38,10 +45,11 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       await assertDeclared(deps, { ...submission, environment });
     }
   }
-  function accept({ sealedEnvironment, ...submission }: QueuedSubmission, submittedBy: string) {
-    if (sealedEnvironment) return submitSealed(deps, submission, sealedEnvironment, submittedBy);
-    if (submission.here && submission.cwd) return submitHere(deps, submission, submittedBy);
-    return submitter.submit(submission, submittedBy);
+  async function accept(submission: QueuedSubmission, submittedBy: string) {
+    return submitter.submit(await sealCaller(deps, submission), submittedBy, async (spec) => {
+      await assertDirectoryShared(deps, spec);
+      await deps.absentDirectories.learn(spec);
+    });
   }
   return {
     async submit(submission, submittedBy) {
@@ -55,7 +63,10 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       const latest = (await deps.replica.fetch(record.id)) ?? record;
       return { task: presenter.show(latest), created, warnings };
     },
-    async previewSubmission({ sealedEnvironment: _sealed, ...submission }, submittedBy) {
+    async previewSubmission(
+      { sealedEnvironment: _sealed, cwdId: _id, ...submission },
+      submittedBy,
+    ) {
       await assertAcceptable(submission);
       const sealed = await sealSecrets(deps, submission.type, submission, true);
       const { spec, warnings } = await submitter.check(sealed, submittedBy);

@@ -5,6 +5,7 @@ import {
   directoryDigest,
   directoryKey,
   isOtherCopy,
+  leavesWithout,
 } from "../../core/placement/local-directory.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
@@ -14,6 +15,7 @@ import type { Members } from "../membership/members.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
 import { lookAtDirectory } from "./person.ts";
+import type { StartHook } from "./start-hooks.ts";
 
 interface AbsentDirectoriesDeps {
   readonly ports: Pick<EnginePorts, "accounts" | "clock" | "files" | "hash">;
@@ -31,8 +33,10 @@ interface AbsentDirectoriesDeps {
 export interface AbsentDirectories extends Loop {
   /** True until this node has found the task's directory, so that it preempts nothing in vain. */
   includes(spec: TaskSpec): boolean;
-  /** Looks now, and remembers the answer. */
-  check(need: DirectoryNeed): Promise<boolean>;
+  /** Looks for the directory of a new task, so that this node can claim it as it creates it. */
+  learn(spec: TaskSpec): Promise<void>;
+  /** Looks again before a start, and releases the task if its directory has gone. */
+  readonly startHook: StartHook;
 }
 
 /** A shared file system may be mounted after the node has started. */
@@ -71,7 +75,7 @@ export function createAbsentDirectories(
     const { path, bound } = need;
     const found = await lookAtDirectory(ports, need, path);
     const isAbsent =
-      !found || (bound !== undefined && isOtherCopy(bound, options.nodeId, found.localId));
+      found.isAbsent ?? (bound !== undefined && isOtherCopy(bound, options.nodeId, found.localId));
     remember(need, isAbsent ? "absent" : "present");
     return isAbsent;
   }
@@ -79,7 +83,7 @@ export function createAbsentDirectories(
   async function checkAll(): Promise<void> {
     const unfinished = [...replica.rows.bucket("open"), ...replica.rows.bucket("claimed")];
     const specs = unfinished.flatMap(({ record }) => record?.decided.spec ?? []);
-    const needs = specs.flatMap((spec) => directoryNeed(spec, members.find) ?? []);
+    const needs = specs.flatMap((spec) => directoryNeed(spec) ?? []);
     const wanted = new Set(needs.map(directoryKey));
     const absent = [...entries].filter(([, { state }]) => state === "absent");
     for (const key of entries.keys()) if (!wanted.has(key)) entries.delete(key);
@@ -87,17 +91,32 @@ export function createAbsentDirectories(
     for (const [key, { need }] of absent) if (wanted.has(key)) await check(need);
   }
 
+  /** A node without peers has nobody to leave a task to. */
+  function needOf(spec: TaskSpec): DirectoryNeed | undefined {
+    const need = directoryNeed(spec);
+    return need?.isOptional && members.all().length < 2 ? undefined : need;
+  }
+
   return {
     ...createPeriodic(ports.clock, checkEveryMs, () => (entries.size > 0 ? checkAll() : undefined)),
     includes(spec) {
-      const need = directoryNeed(spec, members.find);
+      const need = needOf(spec);
       if (need === undefined) return false;
       const state = entries.get(directoryKey(need))?.state;
-      if (state !== undefined) return state !== "present";
-      remember(need, "unknown");
-      void check(need);
-      return true;
+      if (state === undefined) {
+        remember(need, "unknown");
+        void check(need);
+      }
+      return state !== "present" && leavesWithout(ports.hash, spec, options.nodeId, members.all());
     },
-    check,
+    async learn(spec) {
+      const need = needOf(spec);
+      if (need && entries.get(directoryKey(need))?.state !== "present") await check(need);
+    },
+    startHook({ task }) {
+      const need = directoryNeed(task.working.decided.spec);
+      if (need === undefined || need.isOptional) return undefined;
+      return check(need).then((isAbsent) => ({ kind: isAbsent ? "unstarted" : "ready" }));
+    },
   };
 }

@@ -4,7 +4,6 @@ import { runsAs } from "../../core/access/person.ts";
 import { tableOf } from "../../core/driver/choice.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
-import { directoryNeed } from "../../core/placement/local-directory.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { isGpuVariable } from "../../core/resources/gpu-mask.ts";
 import { sealedEnvironmentOf, type FileReference } from "../../core/spec/file-reference.ts";
@@ -27,7 +26,6 @@ import { readWholeBlob } from "../files/blob-text.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
-import type { AbsentDirectories } from "./absent-directories.ts";
 import { existsFor } from "./person.ts";
 import { weakVariables } from "./run-plan.ts";
 import type { Prepared, StartHook, StartingAttempt } from "./start-hooks.ts";
@@ -66,13 +64,9 @@ export function callerVariables(
 }
 
 /** Add it before the hook of packs, which passes the variables on to its items. */
-export function createUnsealHook(
-  deps: UnsealDeps & { readonly absentDirectories: AbsentDirectories },
-): StartHook {
+export function createUnsealHook(deps: UnsealDeps): StartHook {
   async function prepare({ task, request }: StartingAttempt): Promise<Prepared> {
     const { spec } = task.working.decided;
-    const need = directoryNeed(spec, deps.members.find);
-    if (need && (await deps.absentDirectories.check(need))) return { kind: "unstarted" };
     try {
       const given = await unsealEnvironment(deps, task.working);
       const added = callerVariables(deps.options, spec, request.environment, given);

@@ -66,13 +66,18 @@ export function canEnter(
   return existsFor(ports, person, `${path}/.`).catch(() => false);
 }
 
-/** Undefined if the person cannot enter it. Only a directory on this machine's disk has an id. */
+export interface DirectoryLook {
+  readonly isAbsent?: true;
+  readonly localId?: string;
+}
+
+/** It is absent if the person cannot enter it. Only a directory on this machine's disk has an id. */
 export async function lookAtDirectory(
   ports: Pick<EnginePorts, "accounts" | "files">,
   person: Person,
   path: string,
-): Promise<{ readonly localId?: string } | undefined> {
-  if (!(await canEnter(ports, person, path))) return undefined;
+): Promise<DirectoryLook> {
+  if (!(await canEnter(ports, person, path))) return { isAbsent: true };
   const localId = await ports.files.localDirectoryId(path);
   return localId === undefined ? {} : { localId };
 }

@@ -8,7 +8,12 @@ import {
   toFenceView,
 } from "../../core/membership/health.ts";
 import { hasHome } from "../../core/placement/accounts.ts";
-import { directoryDigest, directoryNeed } from "../../core/placement/local-directory.ts";
+import {
+  announcesAbsent,
+  directoryNeed,
+  leavesWithout,
+  noHolder,
+} from "../../core/placement/local-directory.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { needsOf } from "../../core/spec/needs.ts";
@@ -58,7 +63,9 @@ export function withOwnFiles(
 }
 
 function describeNoDirectory(members: Members, spec: TaskSpec, node: NodeId): string {
-  const [holder = node, account] = [directoryNeed(spec, members.find)?.bound?.node, runsAs(spec)];
+  const holder = directoryNeed(spec)?.bound?.node ?? node;
+  const account = runsAs(spec);
+  if (holder === noHolder) return `does not share the directory ${spec.cwd} with the submitter`;
   if (holder !== node)
     return `does not share the directory ${spec.cwd} with ${members.nameOf(holder)}`;
   return `has no directory ${spec.cwd}${account ? ` that ${account} can enter` : ""}`;
@@ -83,16 +90,15 @@ export function lacksHome(
     );
 }
 
-/** Whether the node has announced that it lacks the directory that the task requires. */
-function lacksDirectory(
+/** Whether the node leaves the task to others, because it lacks the task's directory. */
+export function lacksDirectory(
   { ports, members }: Omit<ExplainHealthDeps, "health">,
   { decided: { spec } }: TaskRecord,
   node: NodeId,
 ): boolean {
-  const absent = members.find(node)?.member.absentDirectories;
-  const need = absent?.length && directoryNeed(spec, members.find);
-  if (!need) return false;
-  return absent.includes(directoryDigest(ports.hash, need));
+  const need = directoryNeed(spec);
+  if (!need || !announcesAbsent(ports.hash, members.find(node)?.member, need)) return false;
+  return leavesWithout(ports.hash, spec, node, members.all());
 }
 
 /**

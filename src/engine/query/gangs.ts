@@ -7,16 +7,18 @@ import { hasHome } from "../../core/placement/accounts.ts";
 import { needsGpus } from "../../core/placement/eligible.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { type Needs, needsOf } from "../../core/spec/needs.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import { restraintOn } from "../../core/task/restraint.ts";
 import type { StartFacts } from "../../core/task/start-blocker.ts";
-import type { EngineOptions } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { lacksDirectory } from "../health/explain-health.ts";
 import { gpuCapOf } from "../membership/gpu-cap.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 
 interface GangsDeps {
+  readonly ports: Pick<EnginePorts, "hash">;
   readonly options: EngineOptions;
   readonly replica: Replica;
   readonly named: NamedIndex;
@@ -92,14 +94,16 @@ function contenderOf(deps: GangsDeps, record: TaskRecord): Contender | undefined
     pool: decided.spec.concurrency?.pool,
     cappedOwner: cappedOwnerOf(deps, record),
     size: seats.length,
-    eligible: nodesFor(deps, needs, seats.length),
+    eligible: nodesFor(deps, record, seats.length),
     holders: holdersOf(seats, gang.refused),
   };
 }
 
 /** A gang uses nodes that lack its person's home only if it has too few others. */
-function nodesFor({ members }: GangsDeps, needs: Needs, size: number): readonly NodeId[] {
-  const nodes = members.preferred(needs);
+function nodesFor(deps: GangsDeps, gang: TaskRecord, size: number): readonly NodeId[] {
+  const { members } = deps;
+  const needs = needsOf(gang.decided.spec);
+  const nodes = members.preferred(needs).filter((node) => !lacksDirectory(deps, gang, node));
   const withHome = nodes.filter((node) => hasHome(members.find(node)?.member, needs));
   return withHome.length < size ? nodes : withHome;
 }

@@ -74,8 +74,11 @@ interface Checked {
   readonly warnings: readonly string[];
 }
 
+type Prepare = (spec: TaskSpec) => Promise<void>;
+
 export interface Submitter {
-  submit(submission: QueuedSubmission, submittedBy: string): Promise<Accepted>;
+  /** `prepare` gets the checked spec before the task is created, and may refuse it. */
+  submit(submission: QueuedSubmission, submittedBy: string, prepare?: Prepare): Promise<Accepted>;
   /** Makes the checks of `submit`, and creates nothing. */
   check(submission: QueuedSubmission, submittedBy: string): Promise<Checked>;
   /** The spec for a copy of a finished task. */
@@ -93,7 +96,7 @@ export interface Submitter {
 
 export function createSubmitter(deps: SubmitterDeps): Submitter {
   return {
-    submit: async (submission, submittedBy) => submit(deps, submission, submittedBy),
+    submit: async (...request) => submit(deps, ...request),
     async check(queued, submittedBy) {
       const { submission, spec, warnings } = await checkAll(deps, queued, submittedBy);
       const id = keyedId(deps, spec);
@@ -126,8 +129,10 @@ async function submit(
   deps: SubmitterDeps,
   queued: QueuedSubmission,
   submittedBy: string,
+  prepare?: Prepare,
 ): Promise<Accepted> {
   const { submission, spec, warnings } = await checkAll(deps, queued, submittedBy);
+  await prepare?.(spec);
   const accepted = await acceptOnce(deps, submission, spec);
   if (!accepted.created) return accepted;
   return { ...accepted, warnings: [...accepted.warnings, ...warnings] };
@@ -135,7 +140,16 @@ async function submit(
 
 async function checkAll(
   deps: SubmitterDeps,
-  { publishTo, owner, rights, person = {}, sealed, submittedFrom, ...submission }: QueuedSubmission,
+  {
+    publishTo,
+    owner,
+    rights,
+    person = {},
+    sealed,
+    directory,
+    submittedFrom,
+    ...submission
+  }: QueuedSubmission,
   submittedBy: string,
 ): Promise<Checked & { readonly submission: Submission }> {
   assertQueueNotFull(deps);
@@ -143,7 +157,12 @@ async function checkAll(
   assertClusterSupports(deps, { requires: requiredBy(submission) });
   const isSealed = sealed !== undefined;
   const checked = await linkedSpec(deps, submission, submittedBy, { owner, person, isSealed });
-  const plain = { ...checked, ...(owner && { owner }), ...(submittedFrom && { submittedFrom }) };
+  const plain = {
+    ...checked,
+    ...(owner && { owner }),
+    ...(directory && { directory }),
+    ...(submittedFrom && { submittedFrom }),
+  };
   const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
   const asked =
     publishTo === undefined

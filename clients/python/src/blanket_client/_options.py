@@ -102,8 +102,8 @@ def with_caller(fields: Json) -> Json:
     own["BLANKET_CALLER"] = _own_settings()
     others = {name: value for name, value in fields.items() if name != "here"}
     cwd = os.path.abspath(fields.get("cwd", "."))
-    if os.path.isdir(cwd):
-        own["BLANKET_CWD_ID"] = _directory_id(cwd)
+    # A directory that the caller names may be any node's own copy.
+    own["BLANKET_CWD_ID"] = "any" if "cwd" in fields else _directory_id(cwd)
     return others | {"cwd": cwd, "sealedEnvironment": own}
 
 

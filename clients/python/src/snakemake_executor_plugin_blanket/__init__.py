@@ -154,7 +154,10 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
         if not self._sends_environment:
             return self._client.run(command, **options)
         try:
-            return self._client.run(command, here=True, **options)
+            # With cwd, any node's own copy of the directory would do.
+            is_own = os.path.realpath(options["cwd"]) == os.getcwd()
+            own = {name: value for name, value in options.items() if name != "cwd" or not is_own}
+            return self._client.run(command, here=True, **own)
         except BlanketError as error:
             if error.details.get("field") != "sealedEnvironment" and error.code != "BODY_TOO_LARGE":
                 raise

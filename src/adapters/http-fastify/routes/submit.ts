@@ -54,8 +54,10 @@ export function serveSubmit(app: FastifyInstance, deps: Deps, waits: Waits): voi
     const late = json === undefined ? undefined : backlog.refusal(json);
     if (late !== undefined) return (reply as FastifyReply).send(await late);
     const size = { bytes, listed: 0, hasFiles: submission.files.length > 0 };
+    const cwdId = request.headers["blanket-cwd-id"];
+    const located = typeof cwdId === "string" ? { ...submission, cwdId } : submission;
     const { task, created, warnings } = await backlog.during(size, () =>
-      pace(() => controlFor(request, control).submit(submission, submitterOf(request))),
+      pace(() => controlFor(request, control).submit(located, submitterOf(request))),
     );
     const status = submittedStatus(task, created);
     reply.header("location", `/task/${task.id}`).code(status);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 
 /** Goal: a task avoids nodes with another copy of its directory, or without its person's home. */
-import { directoryNeed } from "../../../../src/core/placement/local-directory.ts";
+import { equippedFor } from "../../../../src/core/placement/local-directory.ts";
 import { createFakeAccounts } from "../../../doubles/accounts.ts";
 import { range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
@@ -25,35 +25,42 @@ describe("a local directory", () => {
   }
   const copies = { rabbit: "1:1:10", otter: "2:1:20", badger: "3:1:30" };
   const from = (BLANKET_CWD_ID) => ({ ...range(24), sealedEnvironment: { BLANKET_CWD_ID } });
-  const staysOff = (names) => [expect.stringContaining(`on ${names}, so the task will not run`)];
-  const warns = (names) => [expect.stringContaining(`on ${names}; if the task runs there`)];
   const all = trio.toSorted();
 
   it.for([
-    ["other copies", copies, range(24), ["rabbit"], staysOff("badger, otter")],
-    ["a caller on another node", copies, from(copies.otter), ["otter"], staysOff("badger, rabbit")],
-    [
-      "a cloned image",
-      { rabbit: "1:1:10", otter: "2:1:10" },
-      range(24),
-      ["badger", "rabbit"],
-      staysOff("otter"),
-    ],
-    ["two nodes of one machine", { rabbit: "1:1:10", otter: "1:1:10" }, range(24), all, []],
-    ["a caller on an NFS client", { otter: "2:1:20" }, from("1:50:20"), all, []],
-    ["a caller without a node", copies, from("4:1:40"), all, warns("badger, otter, rabbit")],
-    ["a named node", copies, { tags: ["node:otter"] }, ["otter"], warns("otter")],
-    ["a gang", copies, { gang: 3 }, all, warns("badger, otter")],
-    ["a task on every node", copies, everyNode, all, warns("badger, otter")],
-  ])("with %s", async ([, ids, fields, nodes, warnings]) => {
+    ["other copies", copies, range(24), ["rabbit"]],
+    ["a caller on another node", copies, from(copies.otter), ["otter"]],
+    ["a cloned image", { rabbit: "1:1:10", otter: "2:1:10" }, range(24), ["badger", "rabbit"]],
+    ["two nodes of one machine", { rabbit: "1:1:10", otter: "1:1:10" }, range(24), all],
+    ["a caller on an NFS client", { otter: "2:1:20" }, from("1:50:20"), all],
+    ["an NFS client, and a copy", { otter: "2:1:20" }, from("1:50:10"), ["badger", "rabbit"]],
+    ["a path that the caller has named", copies, from("any"), all],
+    ["a gang", { rabbit: "1:1:10", otter: "2:1:20" }, { gang: 2 }, ["badger", "rabbit"]],
+  ])("with %s", async ([, ids, fields, nodes]) => {
     const cluster = await start(ids);
     const accepted = await cluster.submit(fields);
-    expect(accepted.warnings).toEqual(warnings);
+    expect(accepted.warnings).toEqual([]);
     expect(await cluster.ended(accepted.task)).toMatchObject({ state: "SUCCESS" });
     expect(nodesOf(cluster)).toEqual(nodes);
   });
 
-  it("keeps a task through a reboot and a retry, until an edit names another node", async () => {
+  it.for([
+    ["a caller without a node", from("4:1:40"), all],
+    ["a named node", { tags: ["node:otter"] }, ["otter"]],
+    ["a gang", { gang: 2 }, ["badger", "otter"]],
+    ["a task on every node", everyNode, ["badger", "otter"]],
+    [
+      "an attached task",
+      { here: true, sealedEnvironment: undefined, tags: ["node:otter"] },
+      ["otter"],
+    ],
+  ])("refuses %s that only other copies could serve", async ([, fields, nodes]) => {
+    const cluster = await start(copies);
+    const refusal = { code: "FIELD_INVALID", details: { field: "cwd", nodes } };
+    await expect(cluster.submit(fields)).rejects.toMatchObject(refusal);
+  });
+
+  it("keeps a task through a reboot, a retry and an edit that names another node", async () => {
     const ids = { ...copies };
     const cluster = await start(ids);
     const { task } = await cluster.submit({ notBefore: 4_000_000_000_000 });
@@ -68,7 +75,8 @@ describe("a local directory", () => {
     const { summary } = await cluster.at((control) => control.why(again.id));
     expect(summary).toContain("otter does not share the directory /proj with rabbit");
     await cluster.at((control) => control.edit(again.id, { tags: ["node:otter"] }));
-    expect(await cluster.ended(again)).toMatchObject({ node: "otter", attempt: 1 });
+    await cluster.pass(20_000);
+    expect(cluster.runs).toHaveLength(1);
   });
 
   it("holds for a task whose tag is corrected, and whose node is cordoned", async () => {
@@ -82,25 +90,22 @@ describe("a local directory", () => {
   });
 
   it.for([
-    ["holds while another program keeps the card busy", { state: "busy" }, 1, true],
-    ["holds while the card is broken", { state: "broken", problem: "lost" }, 1, true],
+    ["counts a node while another program keeps the card busy", { state: "busy" }, 1, true],
+    ["counts a node while the card is broken", { state: "broken", problem: "lost" }, 1, true],
     [
-      "does not hold if a repaired card would be too few",
+      "counts no node if a repaired card would be too few",
       { state: "broken", problem: "lost" },
       2,
       false,
     ],
-  ])("%s", ([, { state, problem }, gpus, isBound]) => {
-    const directory = { node: "rabbit", path: "/proj", id: copies.rabbit };
-    const files = [{ isEnvironment: true, directory }];
-    const spec = { type: "plain", tags: [], cwd: "/proj", files, resources: { gpus } };
+  ])("%s", ([, { state, problem }, gpus, isEquipped]) => {
+    const needs = { type: "plain", tags: [], resources: { gpus } };
     const member = {
       types: { plain: "digest" },
       groups: [{ slots: 1, tags: [] }],
       gpus: { cards: [{ id: "0", state }], problem },
     };
-    const need = directoryNeed(spec, () => ({ status: "alive", member }));
-    expect(need).toEqual({ path: "/proj", bound: isBound ? directory : undefined });
+    expect(equippedFor(needs, [{ status: "alive", member }])).toEqual(isEquipped ? [member] : []);
   });
 
   it("holds while its node is off", async () => {
@@ -122,11 +127,49 @@ describe("a local directory", () => {
     await cluster.pass(3_000);
     expect(cluster.runs).toHaveLength(2);
   });
+});
 
-  it("gives a warning to a task that is not detached", async () => {
-    const cluster = await start(copies);
-    const { warnings } = await cluster.submit({ here: true, sealedEnvironment: undefined });
-    expect(warnings).toEqual(warns("badger, otter"));
+describe("a cwd", () => {
+  async function start(holders: readonly string[]) {
+    const cluster = await startGroupCluster(trio);
+    for (const name of trio)
+      cluster.machines[name].files().pathExists = async () => holders.includes(name);
+    await cluster.restartAll();
+    cluster.script["job"] = { runMs: 3_000 };
+    return cluster;
+  }
+
+  it.for([
+    ["a task", ["badger"], {}],
+    ["an array", ["badger", "otter"], range(24)],
+    ["a gang", ["badger", "otter"], { gang: 2 }],
+    ["a gang beside the origin", ["badger", "rabbit"], { gang: 2 }],
+  ])("decides the nodes of %s", async ([, holders, fields]) => {
+    const cluster = await start(holders);
+    const job = await cluster.job("job", { cwd: "/proj", ...(fields as object) });
+    expect(await cluster.ended(job)).toMatchObject({ state: "SUCCESS" });
+    expect(nodesOf(cluster)).toEqual(holders);
+  });
+
+  it.for([{}, { gang: 2 }])("keeps nothing waiting if no node has it: %o", async (fields) => {
+    const cluster = await start([]);
+    const job = await cluster.job("job", { cwd: "/proj", ...fields });
+    await cluster.pass(10_000);
+    expect(await cluster.at((control) => control.task(job.id))).not.toMatchObject({
+      state: "WAITING",
+    });
+  });
+
+  it("makes a task wait for a node that is away", async () => {
+    const cluster = await start(["badger"]);
+    cluster.machines.badger.killDaemon();
+    await cluster.pass(60_000);
+    const job = await cluster.job("job", { cwd: "/proj" });
+    await cluster.pass(20_000);
+    const { summary } = await cluster.at((control) => control.why(job.id));
+    expect(summary).toContain("otter has no directory /proj");
+    await cluster.start("badger");
+    expect(await cluster.ended(job)).toMatchObject({ node: "badger", attempt: 1 });
   });
 });
 

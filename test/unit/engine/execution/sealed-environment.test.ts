@@ -153,8 +153,7 @@ describe("the directory", () => {
     const holders = new Set<string>();
     const cluster = await start(["rabbit", "otter"], holders);
     const submission = { type: "plain", environment: {}, tags: [], files: [], ...sealed };
-    const { task, warnings } = await cluster.at((control) => control.submit(submission, "ada"));
-    expect(warnings).toContainEqual(expect.stringContaining("rabbit has no directory /home/ada"));
+    const { task } = await cluster.at((control) => control.submit(submission, "ada"));
     await cluster.pass(60_000);
     const why = await cluster.at((control) => control.why(task.id));
     expect(why.task).toMatchObject({ state: "WAITING", cause: "nodes-declined", attempt: 0 });
