@@ -207,6 +207,14 @@ export const groupFields = {
   resumes: Type.Optional(Type.Literal(true)),
   repeats: Type.Optional(texts),
   typeVersion: Type.Optional(text),
+  fromType: Type.Optional(
+    Type.Object({
+      cwd: Type.Optional(text),
+      driver: Type.Optional(text),
+      tags: Type.Optional(texts),
+      outputs: Type.Optional(texts),
+    }),
+  ),
   usesOnly: Type.Optional(Type.Literal(true)),
   optionalOutputs: Type.Optional(texts),
   checksFor: Type.Optional(needs),

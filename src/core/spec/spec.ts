@@ -81,6 +81,14 @@ export function pathBelow(directory: string, path: string): string | undefined {
   return path.startsWith(`${directory}/`) ? path.slice(directory.length + 1) : undefined;
 }
 
+/** The keys of a type that decide where its command runs, and what is kept of its work. */
+export interface FromType {
+  readonly cwd?: string;
+  readonly driver?: string;
+  readonly tags?: readonly string[];
+  readonly outputs?: readonly string[];
+}
+
 /** The definition of a task. Set at submission, and editable only before the task is claimed. */
 export interface TaskSpec extends UserFields, Requirements, Person {
   readonly type: string;
@@ -148,6 +156,8 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   readonly creates?: string;
   /** Set in a step: the version of its type from which the run was planned. */
   readonly typeVersion?: string;
+  /** As its stored type had them at submission. The members of an array use their group's. */
+  readonly fromType?: FromType;
   /** Set in a step with `uses`: its type adds no included files to `files`. */
   readonly usesOnly?: true;
   /** Those of `outputs` that need not match a file. */

@@ -27,6 +27,7 @@ import { chargeFor } from "../hours/meter.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { fetchTypeVersion, type FetchTypeDeps, standInForLostFile } from "./fetch-type.ts";
+import { fittingVersion } from "./fitting-version.ts";
 import { existsFor, whyNotAs } from "./person.ts";
 import { planRun, type RunPlan, type ReadyPlan } from "./run-plan.ts";
 import { placesOfAttempt } from "./shell-places.ts";
@@ -67,9 +68,11 @@ export function planAttempt(
 ): AttemptPlan | undefined {
   const { session } = deps;
   const { working } = task;
-  const entry = entryFor(deps, working);
+  const current = entryFor(deps, working);
+  if (current === undefined) return undefined;
+  const { entry, refusal } = fittingVersion(deps, working.decided.spec, current, worker.tags);
   const served = startsFrom(session);
-  if (served === undefined || entry?.type === undefined || entry.missingSecrets) return undefined;
+  if (served === undefined || entry.type === undefined || entry.missingSecrets) return undefined;
   const { driver = keeperDriverName } = working.decided.spec;
   const { traits } = deps.drivers.of({ driver, external: worker.external });
   const reserved = traits.isLocal ? reservationFor(deps, working) : undefined;
@@ -78,6 +81,7 @@ export function planAttempt(
     attempt,
     entry,
     type: entry.type,
+    refusal,
     traits,
     reserved,
     places: traits.isLocal ? placesOfAttempt(deps.ports, working, attempt, reserved) : undefined,

@@ -89,6 +89,8 @@ interface PlannedRun {
   readonly attempt: number;
   readonly entry: TypeEntry;
   readonly type: TaskType;
+  /** Why the task must not run this version of its type. */
+  readonly refusal?: string | undefined;
   readonly traits: DriverTraits;
   readonly reserved: Reservation | undefined;
   readonly places?: ShellPlaces | undefined;
@@ -104,7 +106,8 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
   if (type === undefined || type.steps !== undefined) {
     return { kind: "impossible", reason: whyNoCommand(spec) };
   }
-  const refusal = whyFileRefused(run, type) ?? whyDriverRefuses(deps.options, run, type);
+  const refusal =
+    run.refusal ?? whyFileRefused(run, type) ?? whyDriverRefuses(deps.options, run, type);
   if (refusal !== undefined) return { kind: "impossible", reason: refusal };
   return planAllowedRun(deps, served, run, type);
 }

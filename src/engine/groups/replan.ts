@@ -23,6 +23,7 @@ import {
   pickUserFields,
 } from "../../core/spec/user-fields.ts";
 import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
+import { followingType } from "../../core/task/from-type.ts";
 import { changesKind } from "../../core/task/refile.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -50,9 +51,11 @@ export async function revisedSpec(
   const { files = [], removedFiles = [] } = edit;
   if (isGroup(spec)) assertNoGroupFile([...files.map(({ path }) => path), ...removedFiles]);
   if (hasPinnedPlan(spec)) return replanned(deps, record, spec, edit);
-  if (Object.keys(edit).length === 0) return spec;
   if (spec.workflow !== undefined) assertKeepsPlan(record, spec, edit);
-  return deps.editor.edited(spec, edit);
+  const isOwnCommand = (spec.workflow ?? spec.step ?? spec.cleanupOf) === undefined;
+  const type = isOwnCommand ? deps.ports.types.lookup(spec.type)?.type : undefined;
+  const [base, changes] = type && !type.steps ? followingType(spec, type, edit) : [spec, edit];
+  return Object.keys(changes).length === 0 ? base : deps.editor.edited(base, changes);
 }
 
 function assertKeepsPlan({ id }: TaskRecord, spec: TaskSpec, edit: TaskEdit): void {

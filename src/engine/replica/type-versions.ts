@@ -1,5 +1,6 @@
 import type { Hash } from "../../core/ids.ts";
 import type { StoredType } from "../../core/named/values.ts";
+import { pathBelow } from "../../core/spec/spec.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Types } from "../../ports/types.ts";
@@ -23,6 +24,8 @@ export interface TypeVersions {
   /** Sets the source of the keys that are never evicted. */
   keepFilesOf(inUse: () => readonly string[]): void;
   pinOf(name: string): Pin | undefined;
+  /** The versions that this node has seen since it started, newest first. */
+  versionsOf(name: string): readonly string[];
   /** Makes a version of a cluster type available. Without its definition, its tasks fail. */
   add(name: string, version: string, definition: string | undefined): void;
 }
@@ -77,6 +80,8 @@ export function createTypeVersions(hash: Hash, current: Types, named: NamedIndex
   return {
     types: { ...current, lookup, all: () => current.all().map((entry) => pinFor(entry).entry) },
     pinOf,
+    versionsOf: (name) =>
+      [...known.keys()].flatMap((key) => pathBelow(name, key) ?? []).toReversed(),
     ...fileCache,
     add(name, version, definition) {
       const entry = current.lookup(name);

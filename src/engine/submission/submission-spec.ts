@@ -42,6 +42,7 @@ import {
 } from "../../core/task-type/environment.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import { fromTypeField } from "../../core/task/from-type.ts";
 import { tooStrictToSeal } from "../../core/task/sealed-environment.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 
@@ -67,6 +68,7 @@ export function specOf(
   const applied = withOptionsApplied({
     ...(context.isSealed ? readyToSeal(type, plain) : plain),
     ...retention,
+    ...(!type.steps && !isSubmittedType(submission.type) && fromTypeField(type, submission.cwd)),
   });
   const personal = { ...applied, ...person };
   if (type.steps === undefined) assertDriverAllowed(options, type, personal);
