@@ -9,6 +9,7 @@ import { createCascade } from "./groups/cascade.ts";
 import { createGroupDriver } from "./groups/driver.ts";
 import { createGangBarrier, createGangCleanupHook } from "./groups/gang-barrier.ts";
 import { createGangWatch } from "./groups/gang-watch.ts";
+import { createNoteFilesHook } from "./groups/note-files.ts";
 import { createPackHook } from "./groups/packs/start-hook.ts";
 import { createSpanSaver } from "./hours/saved-spans.ts";
 import { createIncludeFetcher } from "./named/fetch-includes.ts";
@@ -50,6 +51,7 @@ function createGroupServices(cluster: ClusterServices) {
   const groupAdvancer = lifecycle.add(createGroupAdvancer(services));
   const groupDriver = lifecycle.add(createGroupDriver({ ...services, groupAdvancer }));
   lifecycle.add(createGangWatch({ ...services, groupDriver }));
+  services.startHooks.add(createNoteFilesHook(services));
   services.startHooks.add(createGangBarrier(services));
   services.startHooks.add(createGangCleanupHook(services));
   services.startHooks.add(createPackHook(services));

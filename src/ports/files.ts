@@ -3,6 +3,7 @@ import type { LogHole } from "../core/log/hole.ts";
 import type { LogLoss } from "../core/log/loss.ts";
 import type { LogTail } from "../core/log/tail.ts";
 import type { HashedEntry, TreeEntry } from "../core/output/match-tree.ts";
+import type { Stamps } from "../core/record/record.ts";
 import type { UsagePoint } from "../core/resources/history.ts";
 import type { FileReference, Slice } from "../core/spec/file-reference.ts";
 import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
@@ -285,6 +286,15 @@ export interface Files extends BlobFiles {
   pathExists(path: string): Promise<boolean>;
   /** Undefined unless the directory is on a disk of this machine. Never rejects. */
   localDirectoryId(path: string): Promise<string | undefined>;
+  /**
+   * The stamps of those paths and globs in `directory` that match a file. Only those in `trees` may
+   * be directories. Undefined if `directory` cannot be read. Never rejects.
+   */
+  stampFiles(
+    directory: string,
+    paths: readonly string[],
+    trees: readonly string[],
+  ): Promise<Stamps | undefined>;
   hasAttempt(id: TaskId, attempt: number): Promise<boolean>;
   /** Extracts another node's `pack`. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   stageCopy(archive: AsyncIterable<Uint8Array>): Promise<StagedCopy>;

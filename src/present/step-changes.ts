@@ -17,6 +17,8 @@ export function changeLines(steps: readonly StepRetryView[]): readonly string[] 
 }
 
 function changeText({ kind, name }: InputChange): string {
+  if (kind === "unknown" && name !== "")
+    return `possibly files in ${name}, which cannot be compared`;
   if (kind === "unknown") return "possibly a key or file whose earlier version is unknown";
   return kind === "variable" ? `$${name}` : `the ${kind} ${name}`;
 }

@@ -274,6 +274,7 @@ export function createMemoryFiles(
     pathExists: async (path) =>
       Object.keys(sources).some((source) => `${source}/`.startsWith(`${path}/`)),
     localDirectoryId: async () => undefined,
+    stampFiles: async () => ({}),
     hasAttempt: async (id, attempt) => directories.has(nameOf(id, attempt)),
     async stageCopy(archive) {
       const copy = await unzipped(archive, clock.now());

@@ -24,6 +24,7 @@ import { createMakePrivate } from "./make-private.ts";
 import { createOrderNotes } from "./order-notes.ts";
 import { handOver, type TaskOwner } from "./other-user.ts";
 import { createPacking } from "./packing.ts";
+import { stampFiles } from "./stamp-files.ts";
 import { createTaskDirectories, type TaskDirectories } from "./task-directories.ts";
 import { appendUsage } from "./usage-history.ts";
 import { checkWorkingDirectory, pathExists } from "./working-directory.ts";
@@ -73,6 +74,7 @@ export function createDiskFiles(
     pruneBlobs: (isNeeded) => clearStaging().then(() => blobs.pruneBlobs(isNeeded)),
     directoryOf: directories.pathOf,
     localDirectoryId,
+    stampFiles,
     async prepare(plan) {
       const isNew = await directories.make(plan);
       if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);

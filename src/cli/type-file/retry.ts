@@ -64,14 +64,9 @@ export async function createFileRetry(
     },
     sayIfUnchanged(tasks) {
       for (const task of tasks) {
-        const { type, cwd, group } = task;
+        const { type } = task;
         if (!isSubmittedType(type) || told.has(type)) continue;
         told.add(type);
-        if (cwd && group?.kind === "workflow" && asked.from === undefined) {
-          say(
-            `Changes in ${harmless(cwd)} are not detected. To repeat a step that succeeded, add --from STEP.`,
-          );
-        }
         const files = task.files.filter(({ path }) => asked.files?.[path] !== null);
         const source = resent.get(type);
         sayUnsent({ ...task, files }, source !== undefined, renewed);

@@ -39,6 +39,7 @@ export const outcome = Type.Object({
   cause: Type.Optional(cause),
   result: Type.Optional(namedTexts),
   outputs: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
+  changedFiles: Type.Optional(namedTexts),
   isKilled: Type.Optional(Type.Literal(true)),
   unwrittenBytes: Type.Optional(count),
   usage: Type.Optional(Type.Object({ cpuMs: count, memoryBytesPeak: count })),
@@ -195,6 +196,7 @@ export const taskRecord = compiledOnce(
     // An operator abandoned the task with `--force`.
     forced: Type.Boolean(),
     saving: Type.Optional(count),
+    namedFiles: Type.Optional(Type.Object({ attempt: count, stamps: namedTexts, used: texts })),
     job: Type.Optional(
       Type.Object({
         attempt: count,

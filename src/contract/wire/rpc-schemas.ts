@@ -143,6 +143,7 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("gpus") }),
   Type.Object({ kind: Type.Literal("commands"), id: Type.Optional(taskId) }),
   Type.Object({ kind: Type.Literal("type"), name: text }),
+  Type.Object({ kind: Type.Literal("stamps"), directory: text, paths: texts, trees: texts }),
   Type.Object({ kind: Type.Literal("workers"), skip: Type.Optional(count) }),
   Type.Object({ kind: Type.Literal("add-workers"), tags: texts, count, workerKind }),
   Type.Object({
@@ -328,6 +329,7 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("commands"), commands: listOf(openCommand) }),
   Type.Object({ kind: Type.Literal("spec"), spec }),
   Type.Object({ kind: Type.Literal("channel-test"), id: text, channel: text, node: text }),
+  Type.Object({ kind: Type.Literal("stamps"), stamps: Type.Optional(namedTexts) }),
   Type.Object({ kind: Type.Literal("deliveries"), deliveries: listOf(delivery) }),
   Type.Object({
     kind: Type.Literal("type"),

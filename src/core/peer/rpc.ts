@@ -9,7 +9,7 @@ import type { LogHole } from "../log/hole.ts";
 import type { LogTail } from "../log/tail.ts";
 import type { EvacuationProgress } from "../membership/removal.ts";
 import type { ChannelTest } from "../notify/view.ts";
-import type { TaskRecord } from "../record/record.ts";
+import { type TaskRecord, type Stamps } from "../record/record.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
 import type { FileReference } from "../spec/file-reference.ts";
@@ -178,6 +178,13 @@ export type NodeRequest =
   | { readonly kind: "take-over"; readonly id?: TaskId }
   /** Sends a test message to a channel that the node announces. Responds with `channel-test`. */
   | { readonly kind: "test-channel"; readonly name: string; readonly account?: string }
+  /** Responds with `stamps`. */
+  | {
+      readonly kind: "stamps";
+      readonly directory: string;
+      readonly paths: readonly string[];
+      readonly trees: readonly string[];
+    }
   /** Responds with `deliveries`. */
   | { readonly kind: "deliveries" }
   /** Cordons or uncordons the node. Responds with `done`. */
@@ -251,6 +258,7 @@ export type RpcResponse =
   | { readonly kind: "keyring"; readonly keyring: Keyring }
   | { readonly kind: "evacuation"; readonly progress: EvacuationProgress }
   | ({ readonly kind: "channel-test" } & Omit<ChannelTest, "account">)
+  | { readonly kind: "stamps"; readonly stamps?: Stamps }
   | { readonly kind: "deliveries"; readonly deliveries: readonly Delivery[] }
   | { readonly kind: "done" }
   /** An error that the caller passes on to its user as if it had occurred locally. */

@@ -34,6 +34,7 @@ const known: ReadonlySet<string> = new Set<keyof TaskRecord>([
   "imported",
   "checkpoint",
   "job",
+  "namedFiles",
   "preemption",
   "ready",
   "saving",

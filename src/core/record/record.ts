@@ -28,6 +28,17 @@ export interface Started {
   readonly gpus?: readonly string[];
 }
 
+/** By path or glob: a text that changes with the size or the time of its files. */
+export type Stamps = Readonly<Record<string, string>>;
+
+/** The files in a step's `cwd` that its text names, as they were when an attempt started. */
+export interface NamedFiles {
+  readonly attempt: number;
+  readonly stamps: Stamps;
+  /** The paths that come from `uses`. They may be directories. */
+  readonly used: readonly string[];
+}
+
 /** The files that the task's next attempt starts with. */
 export function startingFiles({ decided, checkpoint }: TaskRecord): readonly FileReference[] {
   const { files } = decided.spec;
@@ -73,6 +84,7 @@ export interface TaskRecord {
   readonly checkpoint?: Checkpoint;
   /** The last attempt that gave up its slot and resources to save its `checkpointPaths`. */
   readonly saving?: number;
+  readonly namedFiles?: NamedFiles;
   readonly job?: Job;
   readonly preemption?: Preemption;
   /** In a gang: the latest attempt that has reached the barrier, and its owner's boot. */

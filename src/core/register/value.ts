@@ -53,6 +53,8 @@ export interface Outcome {
   readonly result?: Readonly<Record<string, string>>;
   /** The blob with the task's declared outputs, as an uncompressed tar file. */
   readonly outputs?: { readonly sha256: string; readonly sizeBytes: number };
+  /** The new stamps of those of the record's `namedFiles` that changed during the attempt. */
+  readonly changedFiles?: Readonly<Record<string, string>>;
   /** It was stopped, and the grace ran out. Files that it was writing may be incomplete. */
   readonly isKilled?: true;
   /** Output that could not be written to the logs; 0 if the amount is not known. */

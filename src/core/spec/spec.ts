@@ -82,12 +82,12 @@ export function pathBelow(directory: string, path: string): string | undefined {
 }
 
 /** The keys of a type that decide where its command runs, and what is kept of its work. */
-export interface FromType {
+export type FromType = {
   readonly cwd?: string;
   readonly driver?: string;
   readonly tags?: readonly string[];
   readonly outputs?: readonly string[];
-}
+};
 
 /** The definition of a task. Set at submission, and editable only before the task is claimed. */
 export interface TaskSpec extends UserFields, Requirements, Person {

@@ -49,11 +49,12 @@ const peerWaitMs = 3_000;
 /** Whether the task's current attempt left anything to collect. It runs for every task. */
 export function hasAnythingToCollect(
   { ports }: CollectDeps,
-  { id, decided }: TaskRecord,
+  { id, decided, namedFiles }: TaskRecord,
   { kind }: Outcome,
 ): boolean {
   if (decided.spec.member?.pack !== undefined) return true;
   if (kind === "lost") return false;
+  if (namedFiles !== undefined) return true;
   if (kind === "success" && decided.spec.outputs !== undefined) return true;
   return ports.files.hasResultFile(id);
 }

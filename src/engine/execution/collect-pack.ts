@@ -1,3 +1,4 @@
+import { differingStamps } from "../../core/group/named-files.ts";
 import { limits } from "../../core/limits.ts";
 import { packOutcome, parseReport, type Report, reportName } from "../../core/pack/report.ts";
 import { withSpec } from "../../core/record/record.ts";
@@ -14,9 +15,24 @@ import {
 } from "./collect-outputs.ts";
 
 /** Like `collectOutputs`, for an attempt that may be a pack. */
-export function collectAttempt(deps: CollectDeps, run: EndedRun): Promise<Outcome> {
+export async function collectAttempt(deps: CollectDeps, run: EndedRun): Promise<Outcome> {
   const pack = run.record.decided.spec.member?.pack;
-  return pack === undefined ? collectOutputs(deps, run) : collectPack(deps, run, pack);
+  const changed = await changedDuring(deps, run);
+  const outcome = await (pack ? collectPack(deps, run, pack) : collectOutputs(deps, run));
+  return { ...outcome, ...changed };
+}
+
+async function changedDuring(
+  { ports }: CollectDeps,
+  { record, attempt }: EndedRun,
+): Promise<Pick<Outcome, "changedFiles">> {
+  const { namedFiles } = record;
+  const { cwd } = record.decided.spec;
+  if (cwd === undefined || namedFiles?.attempt !== attempt) return {};
+  const { stamps, used } = namedFiles;
+  const now = await ports.files.stampFiles(cwd, Object.keys(stamps), used);
+  const changedFiles = differingStamps(stamps, now ?? stamps);
+  return Object.keys(changedFiles).length === 0 ? {} : { changedFiles };
 }
 
 /** The items that succeeded pass on their data, however the pack has ended. */

@@ -135,15 +135,15 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const { progress: last, ...definition } = spec;
   if (last === undefined) throw refused(group, "has not started");
   const progress = countEnds(last, deps.memberStates.snapshot(last));
-  const isPlain = from.length === 0 && sameData(spec, timeless);
-  if (!isPlain) {
-    assertSpecSize(definition);
-    if (progress.active.length > 0)
-      throw refused(group, "has members that have not ended; try again when they have");
-  }
-  const changes = isGang(spec)
+  const isEdited = from.length > 0 || !sameData(spec, timeless);
+  if (isEdited) assertSpecSize(definition);
+  const changes: readonly StepChange[] = isGang(spec)
     ? [{ was: 0 }]
     : await stepChanges(deps, group, progress, { spec, from });
+  // Files in a step's directory change without any change of the spec.
+  const isPlain = !isEdited && changes.every(({ reasons }) => !reasons?.changes?.length);
+  if (!isPlain && progress.active.length > 0)
+    throw refused(group, "has members that have not ended; try again when they have");
   const plans = [await deps.plans.of(timeless), await deps.plans.of(spec)] as const;
   // A gang keeps none of its members.
   const steps = retryViews(isGang(spec) ? { ...last, tallies: {} } : progress, ...plans, changes);

@@ -3,7 +3,7 @@
 import type { Items } from "../../core/group/items.ts";
 import { type Place, placeIn, stepVariables } from "../../core/group/member-records.ts";
 import type { PlanStep } from "../../core/group/plan.ts";
-import { requireFiles, usedPaths } from "../../core/group/uses.ts";
+import { filesAt, requireFiles, usedPaths } from "../../core/group/uses.ts";
 import { votersOf } from "../../core/record/record.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isRunFile } from "../../core/spec/group-files.ts";
@@ -51,7 +51,12 @@ export async function findUsedFiles(
   const { spec } = group.decided;
   const index = await readIndex(deps, filesOfRun(spec, step), step.uses.files);
   const filesFor = (place?: Place) =>
-    pathsFor(spec, step, place).flatMap((path) => requireFiles(index, path, place?.item.text));
+    pathsFor(spec, step, place).flatMap((path) =>
+      // The member's node looks for the others in its directory.
+      step.spec.cwd === undefined
+        ? requireFiles(index, path, place?.item.text)
+        : filesAt(index, path),
+    );
   const count = usedPaths(step).perMember.length > 0 ? (items?.count ?? 0) : 0;
   filesFor();
   for (let position = 0; position < count; position += 1) filesFor(placeIn(items, position));

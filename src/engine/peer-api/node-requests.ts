@@ -143,7 +143,15 @@ function typeResponse({ ports, options }: NodeRequestsDeps, name: string): RpcRe
 }
 
 /** These ask for what only this node knows. */
-const liveStateKinds = ["usage", "gpus", "commands", "deliveries", "account", "directory"] as const;
+const liveStateKinds = [
+  "usage",
+  "gpus",
+  "commands",
+  "deliveries",
+  "account",
+  "directory",
+  "stamps",
+] as const;
 type LiveStateRequest = Extract<NodeRequest, { kind: (typeof liveStateKinds)[number] }>;
 
 function isAboutLiveState(request: NodeRequest): request is LiveStateRequest {
@@ -165,6 +173,11 @@ async function dispatchLiveState(
       return { kind: "account", exists: await hasAccount(deps.ports, request.name) };
     case "directory":
       return { kind: "directory", ...(await lookAtDirectory(deps.ports, request, request.path)) };
+    case "stamps": {
+      const { directory, paths, trees } = request;
+      const stamps = await deps.ports.files.stampFiles(directory, paths, trees);
+      return { kind: "stamps", ...(stamps && { stamps }) };
+    }
     case "deliveries":
       return { kind: "deliveries", deliveries: deps.deliveryLog.list() };
   }

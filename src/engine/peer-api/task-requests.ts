@@ -85,6 +85,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   holding: true,
   account: true,
   directory: true,
+  stamps: true,
   retimable: true,
   wake: true,
   check: true,

@@ -74,6 +74,8 @@ export async function pinPlan(
 ): Promise<Pinned> {
   const { type, submission } = run;
   const { includes, tracked } = await includesOfRun(deps, run, pins.get(type.name));
+  const withoutCwd = steps.flatMap(([{ step }, { spec }]) => (spec.cwd === undefined ? step : []));
+  await assertUsedFiles(deps, run, withoutCwd, includes);
   const uploads = undated(submission.files).filter((file) => !isInputFile(file));
   const ofTargets = await includesOfTargets(deps, type, pins);
   const texts = steps.map(([{ step, target }]) => textOf(step, target));
@@ -137,7 +139,6 @@ async function includesOfRun(deps: PinPlanDeps, run: Run, pin: Pin | undefined) 
   const isTracked = pin?.entry.includes !== undefined || steps.some(takesFiles);
   const isStored = isTracked || steps.some(({ uses }) => uses);
   const includes = isStored ? await storedIncludes(deps, pin) : [];
-  await assertUsedFiles(deps, run, includes);
   return { includes, tracked: isTracked ? includes : [] };
 }
 

@@ -12,18 +12,19 @@ import { entryOfTask } from "../files/submitted-files.ts";
 import type { Run } from "./plan-step.ts";
 
 /**
- * Paths with placeholders, and those of a nested run, are checked when their step is due.
+ * Paths with placeholders, and those of a nested run or a step with a `cwd`, are checked when their step is due.
  * @throws FILE_UNKNOWN
  */
 export async function assertUsedFiles(
   deps: BlobDeps,
   { type, submission, context }: Run,
+  steps: readonly Step[],
   includes: readonly FileReference[],
 ): Promise<void> {
-  const paths = type.steps?.flatMap(fixedOf) ?? [];
+  const paths = steps.flatMap(fixedOf);
   if (paths.length === 0 || context.within?.length) return;
   const index = await readIndex(deps, [...includes, ...submission.files], paths);
-  for (const step of type.steps ?? []) {
+  for (const step of steps) {
     try {
       for (const path of fixedOf(step)) requireFiles(index, path);
     } catch (error) {

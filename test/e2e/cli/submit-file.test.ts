@@ -87,10 +87,9 @@ test("a retry names the uploads that it keeps, and refuses an unrelated file", a
   expect(await run("retry up -f other/flow.toml")).toMatchObject({ code: 2 });
 });
 
-test("a retry in the user's directory says that it cannot see changes there", async () => {
+test("a retry keeps the user's directory", async () => {
   const { run } = await project("steps.a.command = 'true'");
   await run("submit ./flow.toml --here -d --name hh --wait");
-  expect.soft((await run("retry hh")).err).toMatch(/not detected.*--from STEP/);
   expect((await run("retry hh --here -d")).err).toContain("keeps its directory");
 });
 

@@ -50,8 +50,6 @@ def warn_of_unsent(task: Json, is_file_sent: bool) -> None:
     """Says which edits a retry does not have. Follows `cli/type-file/retry.ts`."""
     name, cwd = task["type"], task.get("cwd")
     paths = dict.fromkeys(file["path"] for file in task["files"])
-    if cwd and is_workflow(task):
-        log.warning("changes in %s are not detected; use `blanket retry --from STEP`", cwd)
     if not is_file_sent:
         has_includes = not cwd and any(path.startswith(INCLUDES_DIRECTORY) for path in paths)
         what = f"{name} and its included files" if has_includes else name

@@ -20,6 +20,7 @@ import { isTemporary } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
 import { readItems } from "../read-items.ts";
 import { filesOfRun, pathsFor } from "../used-files.ts";
+import { createDirectoryChanges, type FileChanges } from "./directory-changes.ts";
 
 interface Rounds {
   readonly last: TaskRecord;
@@ -43,11 +44,6 @@ export interface InputChanges {
   readonly reasons: Pick<StepRetryView, "changes" | "isPrecaution">;
 }
 
-interface UsedChanges {
-  readonly shared: readonly InputChange[];
-  readonly members: readonly (readonly [index: number, paths: readonly string[]])[];
-}
-
 const itemKeys = new Map([
   ["matrix", "matrix"],
   ["range", "array"],
@@ -64,18 +60,25 @@ export async function inputChanges(
   const found = new Map<number, InputChanges>();
   if (rounds.spec.array !== undefined) return found;
   const files = await changedFiles(deps, rounds);
+  const directoryChanges = createDirectoryChanges(deps);
   const numbers = new Map(rounds.lastPlan.map(({ name }, number) => [name, number]));
   for (const [number, step] of rounds.plan.entries()) {
     const was = numbers.get(step.name) ?? -1;
     const before = rounds.lastPlan[was];
     if (before === undefined) continue;
     const pair = { ...rounds, step, before, was };
-    const { shared, members } = await usedChanges(deps, pair).catch((error: unknown) => {
+    const unreadable = (error: unknown) => {
       if (!(error instanceof BlanketError) || (isTemporary(error) && !isForced)) throw error;
       return { shared: [unknown], members: [] };
-    });
+    };
+    const used = await usedChanges(deps, pair).catch(unreadable);
+    const inCwd = await directoryChanges({ group: rounds.last, number: was, step: before }).catch(
+      unreadable,
+    );
+    const shared = [...used.shared, ...inCwd.shared];
+    const members = [...used.members, ...inCwd.members];
     const whole = [...shared, ...declaredChanges(pair, files)];
-    const own = members.flatMap(([, paths]) => named("file", paths));
+    const own = members.flatMap(([, changes]) => changes);
     const all =
       whole.length > 0
         ? whole
@@ -83,10 +86,10 @@ export async function inputChanges(
     const changes = [...new Map(all.map((one) => [`${one.kind} ${one.name}`, one])).values()];
     found.set(number, {
       isChanged: shared.length > 0,
-      members: members.map(([index]) => index),
+      members: [...new Set(members.map(([index]) => index))].toSorted((a, b) => a - b),
       reasons: {
         changes: changes.slice(0, limits.namedChangesMax),
-        isPrecaution: isPrecaution(deps, pair, whole),
+        isPrecaution: inCwd.shared.length === 0 && isPrecaution(deps, pair, whole),
       },
     });
   }
@@ -110,7 +113,7 @@ function named(kind: InputChange["kind"], names: readonly string[]): readonly In
 }
 
 /** A nested run below a step with `uses` was planned without its files, so any of them counts. */
-async function usedChanges(deps: InputsDeps, pair: Pair): Promise<UsedChanges> {
+async function usedChanges(deps: InputsDeps, pair: Pair): Promise<FileChanges> {
   const { last, lastPlan, spec, step, before, was } = pair;
   const lastSpec = last.decided.spec;
   const only = { declared: step.uses?.variables ?? [] };
@@ -134,7 +137,7 @@ async function usedChanges(deps: InputsDeps, pair: Pair): Promise<UsedChanges> {
     const place = placeIn(items, position);
     return [
       place?.index ?? 0,
-      changedPaths(lastIndex, index, pathsFor(lastSpec, before, place)),
+      named("file", changedPaths(lastIndex, index, pathsFor(lastSpec, before, place))),
     ] as const;
   });
   return {

@@ -1,0 +1,118 @@
+// Notes the files that a step names in its `cwd` when it starts, for a later retry of its run.
+
+import { runsAs } from "../../core/access/person.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { stepVariables } from "../../core/group/member-records.ts";
+import { pathsIn, unknownStamp } from "../../core/group/named-files.ts";
+import type { PlanStep } from "../../core/group/plan.ts";
+import { filesAt, fixedStart } from "../../core/group/uses.ts";
+import { limits } from "../../core/limits.ts";
+import type { Stamps } from "../../core/record/record.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { filled, placeholdersIn } from "../../core/task-type/step-controls.ts";
+import { existsFor } from "../execution/person.ts";
+import type { Prepared, StartHook, StartingAttempt } from "../execution/start-hooks.ts";
+import { readIndex } from "../files/run-files.ts";
+import { isTemporary, lagging } from "./availability.ts";
+import type { InputsDeps } from "./inputs.ts";
+import { filesOfRun } from "./used-files.ts";
+
+/** An entry of `uses`, and the step and the run that have it. */
+interface Used {
+  readonly path: string;
+  readonly step: PlanStep;
+  readonly run: TaskSpec;
+}
+
+/** A step that starts without a note is repeated by every retry. */
+export function createNoteFilesHook(deps: InputsDeps): StartHook {
+  return (starting) => {
+    const { cwd, typeVersion } = starting.task.working.decided.spec;
+    if (cwd === undefined || typeVersion === undefined) return undefined;
+    return noteFiles(deps, starting, cwd).catch((error: unknown) => {
+      if (!(error instanceof BlanketError)) throw error;
+      // The store is reloaded after a failed write, and recovery then releases the attempt.
+      if (error.code === "STORE_UNAVAILABLE") return { kind: "abandoned" };
+      return isTemporary(error)
+        ? { kind: "incomplete" }
+        : { kind: "failed", reason: error.message };
+    });
+  };
+}
+
+async function noteFiles(
+  deps: InputsDeps,
+  starting: StartingAttempt,
+  cwd: string,
+): Promise<Prepared> {
+  const { task, attempt, plan, request } = starting;
+  const { spec } = task.working.decided;
+  const entries = await usedBy(deps, spec, request.environment);
+  const used = [...new Set(entries.map(({ path }) => path))];
+  const named = pathsIn(plan.type.command.source, request.environment, cwd);
+  const paths = [...new Set([...used, ...named])];
+  // A pack lacks the variables of its items.
+  const isUnknown = used.some((path) => placeholdersIn(path).length > 0);
+  if (isUnknown || paths.length > limits.namedPathsMax) return { kind: "ready" };
+  const found = await deps.ports.files.stampFiles(cwd, paths, used);
+  if (found === undefined) return { kind: "ready" };
+  if (Object.keys(found).length > limits.namedFilesMax) return { kind: "ready" };
+  const stamps = await seenByPerson(deps, spec, cwd, found);
+  for (const entry of entries)
+    if (!Object.hasOwn(stamps, entry.path)) await assertUploaded(deps, spec, entry, cwd);
+  if (starting.signal().aborted) return { kind: "unstarted" };
+  await deps.replica.commit(task, { ...task.working, namedFiles: { attempt, stamps, used } });
+  return { kind: "ready" };
+}
+
+/** The `uses` of the task's step, and of the steps that run its gang or its workflow. */
+async function usedBy(
+  deps: InputsDeps,
+  { member }: TaskSpec,
+  own: TaskSpec["environment"],
+): Promise<readonly Used[]> {
+  if (member === undefined) return [];
+  const run = (await deps.replica.fetch(member.group))?.decided.spec;
+  if (run === undefined) throw lagging(`the group ${member.group}`);
+  const above = await usedBy(deps, run, own);
+  const step = (await deps.plans.of(run)).find(({ name }) => name === member.step);
+  if (step?.uses === undefined || step.spec.cwd === undefined) return above;
+  const variables = { ...stepVariables(run, step), ...own };
+  const paths = step.uses.files
+    .map((path) => filled(path, variables))
+    .filter((path) => path !== "");
+  return [...above, ...paths.map((path) => ({ path, step, run }))];
+}
+
+/** An item may be a part of another step's outputs. @throws FILE_UNKNOWN */
+async function assertUploaded(
+  deps: InputsDeps,
+  spec: TaskSpec,
+  { path, step, run }: Used,
+  cwd: string,
+) {
+  if (path === "." || path === spec.member?.item) return;
+  if (filesAt(await readIndex(deps, filesOfRun(run, step), [path]), path).length > 0) return;
+  const message = `uses names ${path}, which is no upload, no included file and not in ${cwd}; correct or remove it.`;
+  throw new BlanketError("FILE_UNKNOWN", message, { path });
+}
+
+/** The node may run as root, and a retry's plan must tell nothing of a colleague's files. */
+async function seenByPerson(
+  { ports }: InputsDeps,
+  spec: TaskSpec,
+  cwd: string,
+  found: Stamps,
+): Promise<Stamps> {
+  if (runsAs(spec) === undefined) return found;
+  const seen: (readonly [string, string])[] = [];
+  for (const [path, stamp] of Object.entries(found)) {
+    const start = fixedStart(path);
+    const fixed = start === path ? path : start.slice(0, start.lastIndexOf("/") + 1);
+    const isSeen = await existsFor(ports, spec, `${cwd}/${fixed}`).catch(
+      undefinedIf("STORE_UNAVAILABLE"),
+    );
+    if (isSeen !== false) seen.push([path, isSeen ? stamp : unknownStamp]);
+  }
+  return Object.fromEntries(seen);
+}

@@ -1,0 +1,197 @@
+/**
+ * Goal: no task succeeds with other code than its submitter meant.
+ * Method: two real nodes. In its own mount namespace, otter sees another disk at the path `disk`.
+ *
+ * @module-tag smoke
+ */
+import { execFile, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+
+import { type Ended, launcher } from "../support/cli.ts";
+import { joinTestCluster } from "../support/cluster.ts";
+import { eventually } from "../support/eventually.ts";
+import { startTestNode, type TestNode } from "../support/node.ts";
+
+const unshare = ["--user", "--map-root-user", "--mount"];
+const hasNamespaces = spawnSync("unshare", [...unshare, "true"]).status === 0;
+
+let place: string;
+let rabbit: TestNode;
+let otter: TestNode;
+
+const at = (path: string) => join(place, path);
+
+function write(directory: string, files: Record<string, string>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(at(`${directory}/${path}`)), { recursive: true });
+    writeFileSync(at(`${directory}/${path}`), text);
+  }
+}
+
+/** Returns the CLI in that directory. `words` is split at spaces. */
+function project(directory: string, files: Record<string, string>) {
+  write(directory, files);
+  return (words: string, node = rabbit) =>
+    new Promise<Ended>((resolve) => {
+      const options = { cwd: at(directory), env: { ...process.env, BLANKET_URL: node.url } };
+      const child = execFile(launcher, words.split(" "), options, (_error, out, err) =>
+        resolve({ code: child.exitCode, out, err }),
+      );
+      child.stdin?.end();
+    });
+}
+
+beforeAll(async () => {
+  place = mkdtempSync(join(tmpdir(), "blanket-stale-"));
+  for (const name of ["disk", "otter-disk", "otter-types"]) mkdirSync(at(name));
+  const mount = `mount --bind ${at("otter-disk")} ${at("disk")} && exec "$@"`;
+  const program = ["unshare", ...unshare, "sh", "-c", mount, "sh", launcher];
+  rabbit = await startTestNode({ environment: { BLANKET_NAME: "rabbit" } });
+  const args = ["--types", at("otter-types")];
+  otter = await joinTestCluster(rabbit, { name: "otter", args, ...(hasNamespaces && { program }) });
+  const { id } = await rabbit.submit({ type: "echo_task", tags: ["node:otter"] });
+  await rabbit.reaches(id, "SUCCESS");
+}, 180_000);
+
+afterAll(async () => {
+  await Promise.all([rabbit.dispose(), otter.dispose()]);
+  rmSync(place, { recursive: true, force: true });
+});
+
+describe("a retry in a directory", { timeout: 120_000 }, () => {
+  const failing = 'steps.last = { needs = ["fit"], command = "cat model; false" }\n';
+
+  test("repeats the step whose script was edited, on whichever node it ran", async () => {
+    const run = project("edit", {
+      "f.toml": `steps.fit = { command = "sh fit.sh", tags = ["node:otter"] }
+        steps.other.command = "sh other.sh"\n${failing}`,
+      "fit.sh": "echo v1 >model",
+      "other.sh": "true",
+    });
+    await run("submit ./f.toml --here -d --name edit --wait");
+    expect((await run("retry edit --dry-run")).out).toContain("1 of 3 steps");
+    write("edit", { "fit.sh": "echo v2 >model" });
+    const { out, err } = await run("retry edit --follow");
+    expect(out + err).toContain("Changed for fit: the file fit.sh\n");
+    expect(out).toContain("v2");
+  });
+
+  test("repeats a step at most once for a file that it writes", async () => {
+    const run = project("own", {
+      "f.toml": `steps.fit.command = "cp in model; date >log; cp in new"\n${failing}`,
+      in: "1",
+      model: "old",
+      log: "old",
+    });
+    await run("submit ./f.toml --here -d --name own --wait");
+    const { out, err } = await run("retry own --wait");
+    expect(out + err).toContain("Changed for fit: the file model\n");
+    expect((await run("retry own --dry-run")).out).toContain("1 of 2 steps");
+  });
+
+  test("compares what uses names, for each member, and inside a nested run", async () => {
+    const run = project("uses", {
+      "stale_inner.toml": 'steps.a.command = "sh a.sh"\nsteps.b.command = "true"',
+      "f.toml": `steps.fit = { command = "true", uses = ["lib/"] }
+        steps.rows = { command = "cat $BLANKET_ITEM.csv", array = "1-2" }
+        steps.inner.type = "stale_inner"\n${failing}`,
+      "typo.toml": 'steps.fit = { command = "true", uses = ["lbi/"] }',
+      "lib/x.py": "1",
+      "1.csv": "1",
+      "2.csv": "1",
+      "a.sh": "true",
+    });
+    await run("apply stale_inner.toml");
+    await run("submit ./f.toml --here -d --name uses --wait");
+    write("uses", { "lib/x.py": "22", "2.csv": "22", "a.sh": "touch again" });
+    const { out, err } = await run("retry uses --wait");
+    for (const text of ["the file lib/", "the file 2.csv", "1 of 2 members", "the file a.sh"])
+      expect(out + err).toContain(text);
+    expect(existsSync(at("uses/again"))).toBe(true);
+    const typo = await run("submit ./typo.toml --here -d --wait");
+    expect(typo).toMatchObject({ code: 1, err: expect.stringContaining("uses names lbi") });
+  });
+});
+
+describe.skipIf(!hasNamespaces)("another machine's disk", { timeout: 120_000 }, () => {
+  test("--here keeps to the caller's copy, or is refused", async () => {
+    const run = project("disk/here", {
+      "go.sh": "echo NEW",
+      "f.toml": 'steps.a = { command = "sh go.sh", tags = ["node:otter"] }',
+    });
+    write("otter-disk/here", { "go.sh": "echo OLD" });
+    expect(await run("run --here -- sh go.sh", otter)).toMatchObject({ code: 0, out: "NEW\n" });
+    for (const words of [
+      "run --here -t node:otter -- sh go.sh",
+      "run --here -d --gang 2 -- sh go.sh",
+      "submit ./f.toml --here -d",
+      "schedule add s @daily --here --on-every-node -- sh go.sh",
+    ]) {
+      const err = expect.stringMatching(/different directory on otter.*-f \..*--cwd/);
+      expect.soft(await run(words), words).toMatchObject({ code: 2, err });
+    }
+    const named = await run(`run --here --cwd ${at("disk/here")} -t node:otter -- sh go.sh`);
+    expect(named).toMatchObject({ code: 0, out: "OLD\n" });
+  });
+
+  test("--cwd finds the node that has the directory, and fails if none has", async () => {
+    const run = project("otter-disk/only", { "go.sh": "echo $BLANKET_NODE" });
+    const found = await run(`run --cwd ${at("disk/only")} --follow -- sh go.sh`);
+    expect(found).toMatchObject({ code: 0, out: "otter\n" });
+    const lost = await run(`run --cwd ${at("disk/none")} --wait -- true`);
+    expect(lost).toMatchObject({ code: 1, err: expect.stringContaining("does not exist") });
+  });
+});
+
+describe("a stored type", { timeout: 120_000 }, () => {
+  const version = (name: string, directory: string) =>
+    `cwd = "${at(directory)}"\ncommand = 'echo ${name} in $(basename $PWD)'`;
+
+  test("gives a task its cwd and its command from one version", async () => {
+    write("staging", { x: "" });
+    const run = project("production", { "moved.toml": version("old", "staging") });
+    await run("apply moved.toml");
+    await run("pause type moved");
+    await run("submit moved --name single");
+    await run("submit moved --name array --array 1-2");
+    await run(`submit moved --name given --cwd ${at("staging")}`);
+    write("production", { "moved.toml": version("new", "production") });
+    await run("apply moved.toml");
+    await run("resume type moved");
+    expect((await run("wait single array given")).code).toBe(0);
+    expect((await run("logs single")).out).toBe("old in staging\n");
+    expect((await run("logs array")).out.match(/old in staging/g)).toHaveLength(2);
+    expect((await run("logs given")).out).toBe("new in staging\n");
+    expect((await run("retry single --follow")).out).toContain("new in production\n");
+  });
+
+  test("is not hidden by a node's own file", async () => {
+    const run = project("repo", { "rep.toml": 'command = "echo NEW"' });
+    write("otter-types", { "rep.toml": 'command = "echo OLD"' });
+    const refused = await run("apply rep.toml");
+    expect(refused).toMatchObject({ code: 2, err: expect.stringContaining("rep.toml on otter") });
+
+    write("otter-types", { "rep.toml": "# The same.\ncommand = 'echo NEW'" });
+    expect((await run("apply rep.toml")).code).toBe(0);
+    write("otter-types", { "rep.toml": 'command = "echo OLD"' });
+    await run("submit rep -t node:otter --name clash");
+    for (const words of ["why clash", "doctor"]) {
+      const says = async () => (await run(words)).out.includes(at("otter-types/rep.toml"));
+      await eventually(`${words} names the file`, says, 60_000);
+    }
+    expect((await run("submit rep --follow", otter)).out).toBe("NEW\n");
+    rmSync(at("otter-types/rep.toml"));
+    await run("wait clash");
+    expect((await run("logs clash")).out).toBe("NEW\n");
+  });
+
+  test("replaces a shipped example", async () => {
+    const run = project("example", { "sleep_task.toml": 'command = "echo MINE"' });
+    expect((await run("apply sleep_task.toml")).code).toBe(0);
+    expect((await run("submit sleep_task --follow")).out).toBe("MINE\n");
+  });
+});
