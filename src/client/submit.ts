@@ -31,7 +31,7 @@ export interface NewTask extends UserFieldsBody {
   readonly array?: NewArray;
   /** Starts one member on each of this many nodes together, or none. */
   readonly gang?: number;
-  /** With `here`: tells your directory from other copies. See docs/protocol.md#local-directories. */
+  /** With `here`: the id of your directory. See docs/protocol.md#local-directories. */
   readonly cwdId?: string;
 }
 

@@ -18,7 +18,7 @@ import { createSystemRandom } from "../adapters/random-system/random-system.ts";
 import { enterLeaf, openCgroups } from "../adapters/runner-keeper/cgroup-leaf.ts";
 import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
 import { createProcSockets } from "../adapters/sockets-proc/sockets-proc.ts";
-import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
+import { createTomlTypes, type TomlTypesDeps } from "../adapters/types-toml/types-toml.ts";
 import { timetable } from "../calendar/calendar.ts";
 import { proxyFor } from "../client/proxy.ts";
 import { trustMachineCas } from "../config/trusted-cas.ts";
@@ -221,6 +221,10 @@ function courierWith(clock: EnginePorts["clock"], environment: NodeOptions["envi
   return createCourier({ clock, loadCas, proxyFor: (url) => proxyFor(url, environment) });
 }
 
+function openTypes(deps: TomlTypesDeps, { typeDirectories: directories }: NodeConfig) {
+  return createTomlTypes(deps, { directories, shipped: shippedTypes });
+}
+
 /** Opens the data directory and creates the adapters. */
 async function openPorts(
   config: NodeConfig,
@@ -256,10 +260,6 @@ async function openPorts(
   await runner.start();
   stops.push(() => runner.disconnect());
   const onStop = (stop: Stops[number]): void => void stops.push(stop);
-  const types = createTomlTypes(
-    { clock, log },
-    { directories: config.typeDirectories, shipped: shippedTypes },
-  );
   const random = createSystemRandom();
   const network = createLibp2pNetwork(
     { clock, log, metrics, random },
@@ -286,7 +286,7 @@ async function openPorts(
     shareJoinToken: (name, token) => shareJoinToken(config, name, token),
     files: createDiskFiles({ log, clock }, { dataDirectory, taskOwner: user }),
     shellDirectories: createShellDirectories({ dataDirectory, nodeId, taskOwner: user, secret }),
-    types: typesPerTurn(plugins.types.addTo(types)),
+    types: typesPerTurn(plugins.types.addTo(openTypes({ clock, log }, config))),
     log,
     metrics,
     hash: sha256,

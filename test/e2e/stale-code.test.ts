@@ -109,7 +109,7 @@ describe("a retry in a directory", { timeout: 120_000 }, () => {
     await run("submit ./f.toml --here -d --name uses --wait");
     write("uses", { "lib/x.py": "22", "2.csv": "22", "a.sh": "touch again" });
     const { out, err } = await run("retry uses --wait");
-    for (const text of ["the file lib/", "the file 2.csv", "1 of 2 members", "the file a.sh"])
+    for (const text of ["the file lib", "the file 2.csv", "1 of 2 members", "the file a.sh"])
       expect(out + err).toContain(text);
     expect(existsSync(at("uses/again"))).toBe(true);
     const typo = await run("submit ./typo.toml --here -d --wait");
@@ -127,7 +127,7 @@ describe.skipIf(!hasNamespaces)("another machine's disk", { timeout: 120_000 }, 
     expect(await run("run --here -- sh go.sh", otter)).toMatchObject({ code: 0, out: "NEW\n" });
     for (const words of [
       "run --here -t node:otter -- sh go.sh",
-      "run --here -d --gang 2 -- sh go.sh",
+      "run --here -d --nodes 2 --gang -- sh go.sh",
       "submit ./f.toml --here -d",
       "schedule add s @daily --here --on-every-node -- sh go.sh",
     ]) {

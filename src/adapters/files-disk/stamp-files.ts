@@ -30,14 +30,15 @@ async function stampOf(directory: string, path: string, isTree: boolean) {
   return stampOfMatches(directory, isTree ? [path, `${path}/**`] : [path]);
 }
 
+const isCache = (path: string) => basename(path) === "__pycache__";
+
 /** Hidden files and Python's caches change without any edit, so they are left out. */
 async function stampOfMatches(
   cwd: string,
   patterns: readonly string[],
 ): Promise<string | undefined> {
   const lines: string[] = [];
-  const exclude = (path: string) => basename(path) === "__pycache__";
-  for await (const path of glob(patterns, { cwd, exclude })) {
+  for await (const path of glob(patterns, { cwd, exclude: isCache })) {
     const found = await look(join(cwd, path));
     if (found === unknownStamp || lines.length === limits.stampedFilesMax) return unknownStamp;
     if (found !== undefined && found !== "directory") lines.push(`${path}\0${found}`);

@@ -77,8 +77,8 @@ function stampAt(stamps: Stamps, path: string): string | undefined {
 /**
  * The files that make a retry repeat a step. `earlier` is the run of the step before `last`.
  *
- * A file that changed while the step ran is either its output, or was edited meanwhile. It counts as
- * an output only if the earlier run created or changed it too, and if it is no script.
+ * A file that changed while the step ran is its output, or was edited meanwhile. It counts as an
+ * output only if the earlier run created or changed it too, and if it is no script.
  */
 export function staleFiles(last: Observed, now: Stamps, earlier?: Observed): readonly string[] {
   function isStale([path, atStart]: readonly [string, string]): boolean {

@@ -95,7 +95,7 @@ export const fileLimits = {
   logDiskBytesAssumed: 10 * 1024 ** 3,
   /** The smallest limit of an attempt's logs. The tail that is left must hold `logTailBytesMax`. */
   logBytesMaxMin: 4 * 1024 * 1024,
-  /** The files of a step's `cwd` that its record notes. A step that names more is always repeated. */
+  /** The files in a step's `cwd` that its record notes. A step with more is always repeated. */
   namedFilesMax: 64,
   /** The words of a step's command that are looked up as files, which delays its start. */
   namedPathsMax: 5_000,

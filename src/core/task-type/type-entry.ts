@@ -30,7 +30,7 @@ export interface TypeEntry {
 
 export type OwnFile = Pick<TypeEntry, "configFile" | "document">;
 
-/** The path of the node's own file, if it says something else than the cluster type's `document`. */
+/** The path of the node's own file, if it differs from the cluster type's `document`. */
 export function clashingFile(
   ownFile: OwnFile | undefined,
   document: TypeEntry["document"],

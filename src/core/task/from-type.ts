@@ -9,9 +9,9 @@ import type { FromType, TaskSpec } from "../spec/spec.ts";
 import type { TaskType } from "../task-type/task-type.ts";
 import type { TaskEdit } from "./edit.ts";
 
-export type CopiedKey = keyof FromType;
+type CopiedKey = keyof FromType;
 
-export function copiedFrom(type: TaskType): FromType {
+function copiedFrom(type: TaskType): FromType {
   const { cwd, tags, outputs } = type;
   const driver = chooseDriver(type, {});
   return {
@@ -22,7 +22,7 @@ export function copiedFrom(type: TaskType): FromType {
   };
 }
 
-/** The field of a new spec. A `cwd` that the submitter gave stays theirs, even if it is the type's. */
+/** The field of a new spec. The submitter's `cwd` stays theirs, even if it equals the type's. */
 export function fromTypeField(type: TaskType, givenCwd?: string): Pick<TaskSpec, "fromType"> {
   const { cwd, ...others } = copiedFrom(type);
   const fromType = { ...others, ...(cwd !== undefined && givenCwd === undefined && { cwd }) };

@@ -31,18 +31,11 @@ export function createTypeApi(deps: TypeApiDeps): TypeControl {
 
   function view(entry: TypeEntry, isLocal: boolean): ClusterType {
     const own = isLocal ? { [options.name]: entry.digest } : {};
-    return { ...entry, nodes: { ...own, ...nodesWith(entry.name) }, ...clashesOf(entry, isLocal) };
-  }
-
-  function clashesOf({ name, ownFile, document }: TypeEntry, isLocal: boolean) {
-    const clashes: Record<string, string> = {};
-    const own = isLocal ? clashingFile(ownFile, document) : undefined;
-    if (own !== undefined) clashes[options.name] = own;
-    for (const id of members.others()) {
-      const path = members.find(id)?.member.clashingFiles?.[name];
-      if (path !== undefined) clashes[members.nameOf(id)] = path;
-    }
-    return Object.keys(clashes).length === 0 ? {} : { clashes };
+    return {
+      ...entry,
+      nodes: { ...own, ...nodesWith(entry.name) },
+      ...clashesOf(deps, entry, isLocal),
+    };
   }
 
   /** Fetches the type from the first peer that has it. @throws NODE_AWAY if it does not respond */
@@ -86,4 +79,19 @@ export function createTypeApi(deps: TypeApiDeps): TypeControl {
       throw new BlanketError("TYPE_NOT_FOUND", sentence, { type: name, directories });
     },
   };
+}
+
+function clashesOf(
+  { members, options }: TypeApiDeps,
+  { name, ownFile, document }: TypeEntry,
+  isLocal: boolean,
+) {
+  const clashes: Record<string, string> = {};
+  const own = isLocal ? clashingFile(ownFile, document) : undefined;
+  if (own !== undefined) clashes[options.name] = own;
+  for (const id of members.others()) {
+    const path = members.find(id)?.member.clashingFiles?.[name];
+    if (path !== undefined) clashes[members.nameOf(id)] = path;
+  }
+  return Object.keys(clashes).length === 0 ? {} : { clashes };
 }

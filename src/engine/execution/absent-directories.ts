@@ -91,16 +91,10 @@ export function createAbsentDirectories(
     for (const [key, { need }] of absent) if (wanted.has(key)) await check(need);
   }
 
-  /** A node without peers has nobody to leave a task to. */
-  function needOf(spec: TaskSpec): DirectoryNeed | undefined {
-    const need = directoryNeed(spec);
-    return need?.isOptional && members.all().length < 2 ? undefined : need;
-  }
-
   return {
     ...createPeriodic(ports.clock, checkEveryMs, () => (entries.size > 0 ? checkAll() : undefined)),
     includes(spec) {
-      const need = needOf(spec);
+      const need = needOf(members, spec);
       if (need === undefined) return false;
       const state = entries.get(directoryKey(need))?.state;
       if (state === undefined) {
@@ -110,7 +104,7 @@ export function createAbsentDirectories(
       return state !== "present" && leavesWithout(ports.hash, spec, options.nodeId, members.all());
     },
     async learn(spec) {
-      const need = needOf(spec);
+      const need = needOf(members, spec);
       if (need && entries.get(directoryKey(need))?.state !== "present") await check(need);
     },
     startHook({ task }) {
@@ -119,4 +113,10 @@ export function createAbsentDirectories(
       return check(need).then((isAbsent) => ({ kind: isAbsent ? "unstarted" : "ready" }));
     },
   };
+}
+
+/** A node without peers has nobody to leave a task to. */
+function needOf(members: Members, spec: TaskSpec): DirectoryNeed | undefined {
+  const need = directoryNeed(spec);
+  return need?.isOptional && members.all().length < 2 ? undefined : need;
 }

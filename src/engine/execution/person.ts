@@ -71,7 +71,7 @@ export interface DirectoryLook {
   readonly localId?: string;
 }
 
-/** It is absent if the person cannot enter it. Only a directory on this machine's disk has an id. */
+/** It is absent if the person cannot enter it, and has an id only on this machine's disk. */
 export async function lookAtDirectory(
   ports: Pick<EnginePorts, "accounts" | "files">,
   person: Person,

@@ -12,7 +12,8 @@ import { entryOfTask } from "../files/submitted-files.ts";
 import type { Run } from "./plan-step.ts";
 
 /**
- * Paths with placeholders, and those of a nested run or a step with a `cwd`, are checked when their step is due.
+ * Paths with placeholders, and those of a nested run or a step with a `cwd`, are checked when
+ * their step is due.
  * @throws FILE_UNKNOWN
  */
 export async function assertUsedFiles(

@@ -20,7 +20,7 @@ test.for([
 });
 
 test("a script is found after any text, and every path is relative", () => {
-  const text = fc.string({ unit: fc.constantFrom(..."ab/. $'\"{}<>|;*\n") });
+  const text = fc.string({ unit: fc.constantFrom(..."ab/. $'\"{}<>|;*\n".split("")) });
   fc.assert(
     fc.property(text, (before) => {
       const paths = pathsIn(`${before}\nsh fit.sh`, variables, "/proj");

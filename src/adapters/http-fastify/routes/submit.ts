@@ -5,7 +5,7 @@ import { parseSubmission } from "../../../contract/rest/submission.ts";
 import { previewSubmission, submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import type { Submission } from "../../../core/spec/submission.ts";
+import { type Submission, type QueuedSubmission } from "../../../core/spec/submission.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { OwnNameControl } from "../../../ports/control/owners.ts";
@@ -54,10 +54,10 @@ export function serveSubmit(app: FastifyInstance, deps: Deps, waits: Waits): voi
     const late = json === undefined ? undefined : backlog.refusal(json);
     if (late !== undefined) return (reply as FastifyReply).send(await late);
     const size = { bytes, listed: 0, hasFiles: submission.files.length > 0 };
-    const cwdId = request.headers["blanket-cwd-id"];
-    const located = typeof cwdId === "string" ? { ...submission, cwdId } : submission;
     const { task, created, warnings } = await backlog.during(size, () =>
-      pace(() => controlFor(request, control).submit(located, submitterOf(request))),
+      pace(() =>
+        controlFor(request, control).submit(withCwdId(request, submission), submitterOf(request)),
+      ),
     );
     const status = submittedStatus(task, created);
     reply.header("location", `/task/${task.id}`).code(status);
@@ -77,6 +77,14 @@ export function serveSubmit(app: FastifyInstance, deps: Deps, waits: Waits): voi
       controlFor(request, control).previewSubmission(submission, submitterOf(request)),
     );
   });
+}
+
+function withCwdId(
+  { headers }: RequestOf<typeof submitTask>,
+  submission: Submission,
+): QueuedSubmission {
+  const cwdId = headers["blanket-cwd-id"];
+  return typeof cwdId === "string" ? { ...submission, cwdId } : submission;
 }
 
 async function readSubmission(

@@ -100,7 +100,9 @@ it("runs a plain task on the idle node that it was submitted to", async () => {
 });
 
 it.each([{}, gpus(1)])("keeps a task with %j and a directory at its origin", async (fields) => {
-  const { job, ended } = await start();
+  const { job, ended, machines, restartAll } = await start();
+  for (const machine of Object.values(machines)) machine.files().pathExists = async () => true;
+  await restartAll();
   await job("long", gpus(2, { tags: ["rabbit"] }));
   await job("long", gpus(1, { tags: ["otter"] }));
   expect((await ended(await job("a", { ...fields, cwd: "/" }, "otter"))).node).toBe("otter");
