@@ -58,9 +58,9 @@ export function conditionOf(schedule: ScheduleView): (typeof conditions)[number]
   }
 }
 
-/** What to do about a HELD schedule. A node that does not know every voter sends no advice. */
+/** What to do about a stuck or HELD schedule. A node that does not know every voter sends no advice. */
 export function adviceFor({ state, advice, voters }: ScheduleView): readonly string[] {
-  if (state !== "HELD") return [];
+  if (state !== "HELD") return advice ?? [];
   return (
     advice ?? [
       `It needs a quorum of its voters: ${voters.join(", ")}. Start those that are off.`,

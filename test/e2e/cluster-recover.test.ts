@@ -50,7 +50,8 @@ blanket run --name arr --pool db --array 1-300 -- 'echo {} >> ${place}/starts; t
   await type("blanket wait --timeout 60s second");
   expect((await run("blanket wait --timeout 90s arr")).code).toBe(1);
   expect([starts().length, new Set(starts()).size]).toEqual([300, 300]);
-  await type("blanket retry arr --wait && blanket schedule run tick --wait");
+  await type("blanket retry arr --wait && blanket schedule edit tick --overlap allow");
+  await type("blanket schedule run tick --wait");
   expect(starts().length).toBeLessThanOrEqual(304);
   expect(await type("blanket recover -y")).toMatch(/^Nothing depends/);
 }, 180_000);

@@ -1,11 +1,12 @@
 /**
- * Goal: no tick is lost or doubled when a node is killed, and `@always` survives a drain.
+ * Goal: no tick is lost, doubled or overlapped when a node is killed, and `@always` survives a drain.
  * Method: three real nodes run a schedule every second, and each run appends its time to a file.
  * The node that decides the ticks is killed. Lateness is only printed here;
  * test/unit/engine/schedules asserts it in virtual time.
  *
  * @module-tag smoke
  */
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
@@ -104,3 +105,32 @@ test("@always restarts a failing command, and moves it off a drained node", asyn
   expect(await output("blanket schedule rm web")).toContain("are not restarted");
   await output(`blanket cancel ${second.id}`);
 }, 60_000);
+
+test("a schedule starts no second run while the daemon of the first is stopped", async () => {
+  const nodes = await startTestCluster(names.map((name) => ({ name })));
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  const place = await tempDirectory();
+  const starts = () => readFileSync(join(place, "starts"), "utf8").split("\n").slice(0, -1);
+  writeFileSync(join(place, "starts"), "");
+  const job = `echo $BLANKET_NODE >> ${place}/starts; until [ -e ${place}/go ]; do sleep 0.1; done`;
+  const type = (node, line: string) => shell(line, { BLANKET_URL: node.url });
+  await type(nodes[0], `blanket schedule add sync '@every 2s' --paused -- '${job}'`);
+  const voters = async () =>
+    (await (await nodes[0].request("GET", "/schedule/sync")).json()).voters;
+  await eventually("it has three voters", async () => (await voters()).length === 3, 60_000);
+  await type(nodes[0], "blanket schedule resume sync");
+  const owner = names.indexOf(await eventually("a run has started", () => starts()[0]));
+  const other = nodes[(owner + 1) % nodes.length];
+  await nodes[owner].kill("SIGKILL");
+
+  const cure = /may still be going on \w+.*blanket cancel --force [\da-f]{8}/s;
+  const says = async (line: string) => cure.test((await type(other, `${line} 2>&1`)).out);
+  await eventually("why explains it", () => says("blanket why sync"), 90_000);
+  for (const line of ["blanket schedule show sync", "blanket doctor", "blanket schedule run sync"])
+    expect(await says(line), line).toBe(true);
+  expect(starts()).toHaveLength(1);
+
+  writeFileSync(join(place, "go"), "");
+  nodes[owner] = await nodes[owner].restart();
+  await eventually("the schedule goes on", () => starts().length > 1, 60_000);
+}, 180_000);

@@ -214,10 +214,10 @@ test("on a terminal, ps shows a schedule's successes as one row", async () => {
   expect([await count(""), await count("&folded=true")]).toEqual([3, 1]);
 });
 
-test("a manual run beside another one has a warning", async () => {
+test("a manual run beside another one is refused", async () => {
   await output("blanket schedule add single @yearly -- sleep 60; blanket schedule run single");
   expect(await typed("blanket schedule run single")).toMatchObject({
-    code: 0,
+    code: 5,
     err: expect.stringContaining("has not ended"),
   });
   await output("blanket cancel all -y --schedule single");

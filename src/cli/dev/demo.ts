@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { createClient } from "../../client/client.ts";
 import { policies, withRetries } from "../../client/retry.ts";
 import type { NewTask } from "../../client/submit.ts";
+import { undefinedIf } from "../../core/errors.ts";
 import { readTypes } from "../apply/read-types.ts";
 
 /** The path is the same from `src/` and from `dist/`. */
@@ -69,7 +70,9 @@ export async function startDemo(url: string): Promise<void> {
     }
     for (const task of tasks)
       await patiently(() => client.submit({ ...task, key: `demo-${task.name}` }));
-    for (const name of schedulesRunAtOnce) await patiently(() => client.runSchedule(name));
+    // A tick may have come first.
+    for (const name of schedulesRunAtOnce)
+      await patiently(() => client.runSchedule(name).catch(undefinedIf("TRANSITION_ILLEGAL")));
   } finally {
     client.close();
   }

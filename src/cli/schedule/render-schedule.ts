@@ -7,7 +7,7 @@ import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { byText, privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
-import { keptText } from "../../present/schedule.ts";
+import { adviceFor, keptText } from "../../present/schedule.ts";
 import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
 import { shownPath } from "../../present/submitted-file.ts";
 import { age, shortDuration } from "../../present/times.ts";
@@ -31,6 +31,7 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
     ["title", schedule.title],
     ["when", `${when}: ${timingText(schedule)}`],
     ["state", reason === null || state === "PAUSED" ? state : `${state}: ${reason}`],
+    ...adviceFor(schedule).map((sentence): Row => ["advice", sentence]),
     ...nextTicks(schedule, now).map((tick): Row => ["next", tick]),
     ["queued", queued > 0 && counted(queued, "tick")],
     ...(schedule.private ? [["private", privateText(schedule)] as const] : taskRows(schedule.task)),

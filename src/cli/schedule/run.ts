@@ -1,21 +1,19 @@
 import { join } from "node:path";
 
-import { shortIdDigits } from "../../core/ids.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
-import { isFinal } from "../../core/task/state.ts";
 import { checkReportFlags, reportFlags, reportSubmitted } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { interruptedExitCode, say } from "../terminal/terminal.ts";
+import { interruptedExitCode } from "../terminal/terminal.ts";
 import { scheduleArgument } from "./arguments.ts";
 import { findSchedule } from "./find.ts";
 
 export class ScheduleRun extends Command {
   static override summary = "Start a run of a schedule now.";
   static override description =
-    "Starts it even if the schedule is paused or another run has not ended, and does not move the next tick. If the schedule runs on several nodes, their runs are reported one after the other, and --get saves each to DIR/NODE.";
+    "Starts it even if the schedule is paused, and does not move the next tick. It is refused while another run has not ended, unless the schedule has --overlap allow. If the schedule runs on several nodes, their runs are reported one after the other, and --get saves each to DIR/NODE.";
   static override usage = "schedule run SCHEDULE";
   static override examples = ["blanket schedule run backup --follow"];
   static override args = { schedule: scheduleArgument };
@@ -25,15 +23,8 @@ export class ScheduleRun extends Command {
     const { args, flags } = await this.parse(ScheduleRun);
     await checkReportFlags(flags);
     const client = connect(flags);
-    const { overlap, recentRuns } = await findSchedule(client, args.schedule);
+    await findSchedule(client, args.schedule);
     const tasks = await client.runSchedule(args.schedule);
-    const other = overlap === "allow" ? undefined : recentRuns.find(({ state }) => !isFinal(state));
-    if (other !== undefined) {
-      const id = other.id.slice(0, shortIdDigits);
-      say(
-        `blanket: warning: the run ${id} has not ended; --overlap ${overlap} applies only to ticks.`,
-      );
-    }
     for (const task of tasks) {
       const folder = encodeURIComponent(pinnedNode(task.tags) ?? task.id);
       const get =

@@ -29,7 +29,7 @@ export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWh
   const details: string[] = [];
   if (open !== undefined) {
     details.push(`Not ended: ${runText(open, now)} (blanket why ${shortId(open.id)})`);
-    // A HELD run may be on a lost node, and then does not count as overlapping.
+    // The reason says what a HELD run means for the ticks, once it has held one up.
     if (state === "ACTIVE" && open.state !== "HELD")
       details.push(isAlways(schedule) ? "It is restarted when it ends." : whileBusy[overlap]);
   } else if (last !== undefined) {

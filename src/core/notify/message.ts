@@ -83,6 +83,8 @@ interface TaskFacts {
   readonly failures?: number | undefined;
   readonly scheduleTitle?: string | undefined;
   readonly program?: string | undefined;
+  /** Sentences that follow the reason, but not in the title. */
+  readonly advice?: readonly string[];
 }
 
 export function taskMessage(
@@ -90,7 +92,7 @@ export function taskMessage(
   notice: Notice,
   task: TaskView,
   durationMs: number | undefined,
-  { failures = 0, scheduleTitle, program }: TaskFacts = {},
+  { failures = 0, scheduleTitle, program, advice = [] }: TaskFacts = {},
 ): Message {
   const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
   const given = workflowReason(task) ?? statedReason(task) ?? reasonOf(task);
@@ -109,13 +111,17 @@ export function taskMessage(
     scheduledAt,
     state,
     exitCode,
-    reason,
+    reason: reason && withAdvice(reason, advice),
     node,
     attempt,
     duration: durationMs === undefined ? null : durationMs / 1_000,
     ...(program !== undefined && { program: oneLine(program, limits.messageItemCharactersMax) }),
     ...(failures > 0 && { failures }),
   };
+}
+
+function withAdvice(reason: string, advice: readonly string[]): string {
+  return advice.length === 0 ? reason : `${reason}. ${advice.join(" ")}`;
 }
 
 /** Links to the message's task, or else its schedule, or else the overview. */
@@ -213,7 +219,7 @@ export function alarmMessage(
     ...heading(id, event, since, `${subject} is stuck: ${reason}`),
     schedule,
     scheduledAt: rfc3339(alarm.tick ?? since),
-    reason: alarm.advice.length === 0 ? reason : `${reason}. ${alarm.advice.join(" ")}`,
+    reason: withAdvice(reason, alarm.advice),
     count: 1,
   };
 }

@@ -76,7 +76,7 @@ export interface ScheduleStatus {
   readonly reason: string | null;
   /** The kind of that reason, unless it is paused or finished. */
   readonly cause: Trouble["cause"] | null;
-  /** What to do about a HELD schedule, in sentences. */
+  /** What to do about that reason, in sentences. */
   readonly advice?: readonly string[];
   readonly description: string;
   /** Up to three times. */

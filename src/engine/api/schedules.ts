@@ -1,5 +1,4 @@
 import { withChanger } from "../../core/access/caller.ts";
-import type { Rights } from "../../core/access/owner.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -13,7 +12,7 @@ import { assertPoolKnown } from "../../core/pool/membership.ts";
 import { votersOf } from "../../core/record/record.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { isAdmin } from "../../core/rights/privacy.ts";
-import { narrowed, withPerson } from "../../core/rights/rights.ts";
+import { withPerson } from "../../core/rights/rights.ts";
 import {
   type Backfill,
   type BackfillRequest,
@@ -22,7 +21,6 @@ import {
   withSettings,
 } from "../../core/schedule/change.ts";
 import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
-import { runSpec, templateHash } from "../../core/schedule/runs.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import { previewOf, upcomingOf } from "../../core/schedule/upcoming.ts";
@@ -36,7 +34,6 @@ import { sleep } from "../../core/sleep.ts";
 import { secretUploadsOf, undated } from "../../core/spec/file-reference.ts";
 import { isAlways } from "../../core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
-import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
 import { rightsWarnings, underRights } from "../access/task-rights.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
@@ -45,19 +42,16 @@ import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
-import type { NamedRecords } from "../named/named-records.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
-import { defaultWarnings, withDefaultRule } from "../schedules/alerts.ts";
-import type { OutboxDelivery } from "../schedules/deliver.ts";
-import { taskToSubmit } from "../schedules/imported-runs.ts";
-import type { RunPlanner } from "../schedules/plan-runs.ts";
+import { defaultWarnings } from "../schedules/alerts.ts";
+import { deliverOutbox } from "../schedules/deliver.ts";
+import { type ManualRunDeps, runNow } from "../schedules/manual-run.ts";
 import { scheduleStatus, type ScheduleStatusDeps } from "../schedules/status.ts";
 import { assertDriversRunPerson } from "../submission/check-person.ts";
 import { scheduledSpec } from "../submission/checked-spec.ts";
-import type { Submitter } from "../submission/submit.ts";
 import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "../submission/timeout-max.ts";
 import { assertDeclared } from "./input-rules.ts";
 import {
@@ -67,16 +61,12 @@ import {
   withStoredSeals,
 } from "./seal-environment.ts";
 
-interface ScheduleApiDeps extends ScheduleStatusDeps {
+interface ScheduleApiDeps extends ScheduleStatusDeps, ManualRunDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly named: NamedIndex;
   readonly presenter: TaskPresenter;
-  readonly submitter: Submitter;
-  readonly namedRecords: NamedRecords;
-  readonly runPlanner: RunPlanner;
   readonly antiEntropy: AntiEntropy;
-  readonly delivery: OutboxDelivery;
   readonly typeVersions: TypeVersions;
 }
 
@@ -117,12 +107,17 @@ export function createScheduleApi(deps: ScheduleApiDeps & SealDeps): ScheduleCon
       }),
     async removeSchedule(name) {
       const { before } = await namedRecords.update("schedule", name, async () => {
+        // The outbox is deleted with the schedule, so its runs must exist first.
         await deliverOutbox(deps, name);
         return undefined;
       });
       return show(deps, name, existing(deps, name, before));
     },
-    runSchedule: (...request) => runNow(deps, ...request),
+    async runSchedule(name, by, rights) {
+      assertReady(deps);
+      const runs = await runNow(deps, { name, value: find(deps, name) }, by, rights);
+      return deps.presenter.showAll(runs);
+    },
     backfillSchedule: (...request) => backfill(deps, ...request),
     previewSchedule: (request) =>
       previewOf(request, named.get("schedule", request.name), calendarFacts()),
@@ -155,20 +150,6 @@ async function backfill(
   }
   await (isDryRun ? change(find(deps, name)) : deps.namedRecords.update("schedule", name, change));
   return { queued: result.queued.map(rfc3339), alreadyRun: result.alreadyRun };
-}
-
-/** The outbox is deleted with the schedule, so its runs must exist first. */
-async function deliverOutbox(
-  { ports, replica, delivery }: ScheduleApiDeps,
-  name: string,
-): Promise<void> {
-  const task = replica.live(namedId(ports.hash, "schedule", name));
-  if (task === undefined) return;
-  const { working, committed } = task;
-  await committed;
-  if (await delivery.deliver(working)) return;
-  const message = `the schedule ${name} cannot be deleted now: its latest run is not yet stored on a quorum; try again.`;
-  throw new BlanketError("TASK_UNDECIDED", message, { name });
 }
 
 /**
@@ -301,46 +282,4 @@ function mailWarnings(
     .map((address) => bareAddress(address).toLowerCase());
   if (sameData(actual.toSorted(), wanted.toSorted())) return [];
   return [`MAILTO is ignored: the output goes to the recipients of ${notify.to.join(", ")}`];
-}
-
-/** Submits the schedule's task outside its register, whatever its state and its policies. */
-async function runNow(
-  deps: ScheduleApiDeps,
-  name: string,
-  by: string,
-  rights?: Rights,
-): Promise<readonly TaskView[]> {
-  const { scheduleClock, runPlanner, submitter, presenter } = deps;
-  assertReady(deps);
-  const schedule = find(deps, name);
-  if (isAlways(schedule.definition)) {
-    const advice = schedule.paused
-      ? `to start it, run \`blanket schedule resume ${name}\``
-      : `to restart it, run \`blanket cancel all --schedule ${name}\``;
-    const message = `${name} is an @always schedule, which starts its own runs; ${advice}.`;
-    throw new BlanketError("TRANSITION_ILLEGAL", message, { name });
-  }
-  const task = taskToSubmit(deps.members, schedule.definition);
-  const checked = await scheduledSpec(deps, task, by, schedule);
-  const asked = withDefaultRule(deps, schedule, checked);
-  const allowed = underRights(asked, narrowed(schedule.rights, rights));
-  const spec = withPerson(underTimeoutMax(deps, allowed), schedule);
-  const scheduledAt = scheduleClock.changeTime(name);
-  const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);
-  if (nodes?.length === 0) {
-    const message = `no live node can run the task of ${name}; check \`blanket ls nodes\`.`;
-    throw new BlanketError("NODE_AWAY", message, { name });
-  }
-  const runs = nodes?.map((node) => ({ scheduledAt, node })) ?? [{ scheduledAt }];
-  const accepted = await Promise.all(
-    runs.map((run) =>
-      submitter.submitSpec({
-        ...runSpec(spec, name, run),
-        owner: scheduleOwner(schedule),
-        isManualRun: true,
-        templateHash: templateHash(deps.ports.hash, schedule.definition.task),
-      }),
-    ),
-  );
-  return presenter.showAll(accepted.map(({ record }) => record));
 }

@@ -21,10 +21,12 @@ import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { titleWithoutArguments } from "../../core/schedule/imported-name.ts";
 import { importedCommand } from "../../core/schedule/imported.ts";
+import { lostRunAdvice, whyHeldUp } from "../../core/schedule/overlap.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
+import type { RunHistory } from "../schedules/run-history.ts";
 import { causesOf, firstLogEnd, isFailedGroup } from "./causes.ts";
 import {
   maskFailures,
@@ -38,6 +40,7 @@ import {
 export interface ComposeDeps extends SubjectDeps {
   readonly copies: Copies;
   readonly named: NamedIndex;
+  readonly runHistory: RunHistory;
 }
 
 /** A message that has not been delivered. */
@@ -121,7 +124,7 @@ function readableMessage(deps: ComposeDeps, owed: Owed, subject: Subject): Messa
 }
 
 function fullMessage(
-  { ports, presenter, named }: ComposeDeps,
+  { ports, presenter, named, runHistory }: ComposeDeps,
   { id, record, notice, verdict }: Owed,
   subject: Subject,
 ): Message {
@@ -148,6 +151,8 @@ function fullMessage(
     notice.event === "approval"
       ? `${mask.text(describeQuestions(spec))} ${answer}`
       : maskReason(subject, task);
+  const lost = runHistory.lost(name).find((run) => notice.event === "lost" && run.id === record.id);
+  const advice = lost ? [`The schedule waits: ${whyHeldUp(lost)}.`, ...lostRunAdvice(lost)] : [];
   return taskMessage(
     id,
     notice,
@@ -159,7 +164,7 @@ function fullMessage(
       reason,
     },
     attemptDurationMs(record, ports.clock.now()),
-    { failures: verdict?.failures, scheduleTitle, program },
+    { failures: verdict?.failures, scheduleTitle, program, advice },
   );
 }
 

@@ -15,13 +15,11 @@ import { finishedAt } from "../../core/task/leaves-at.ts";
 import { type ChannelNodesDeps, serves } from "../membership/channel-nodes.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import { readRecords } from "../replica/read-records.ts";
-import type { RunHistory } from "../schedules/run-history.ts";
 import { type ComposeDeps, logEnd, type Owed } from "./compose.ts";
 
 export type VerdictDeps = ComposeDeps &
   ChannelNodesDeps & {
     readonly noticeIndex: NoticeIndex;
-    readonly runHistory: RunHistory;
   };
 
 export function needsVerdict(deps: VerdictDeps, owed: Owed): boolean {

@@ -25,13 +25,14 @@ import type { Replica } from "../replica/replica.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
 import { defaultRule } from "./alerts.ts";
 import type { OutboxDelivery } from "./deliver.ts";
+import { skipsPerNode } from "./overlap.ts";
 import { absentNodes, type RunPlanner } from "./plan-runs.ts";
 import { afterRestarts, type RestartDeps, restartDueInMs } from "./restarts.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
 
-interface AdvancerDeps extends UnrunnableDeps, RestartDeps {
+export interface AdvancerDeps extends UnrunnableDeps, RestartDeps {
   readonly replica: Replica;
   readonly taskActions: TaskActions;
   readonly namedRecords: NamedRecords;
@@ -58,7 +59,7 @@ interface Current {
 
 /** Bookkeeping waits this long, so that a frequent schedule can do it with its next tick. */
 const tidyAfterMs = 10_000;
-/** A run also stops blocking the queue when its node is lost, which changes no record. */
+/** A run on a lost node stops blocking the queue after a time, which changes no record. */
 const queuePollMs = 1_000;
 
 export function createAdvancer(deps: AdvancerDeps): Advancer {
@@ -128,6 +129,7 @@ async function advance(deps: AdvancerDeps, current: Current, ableSince: number):
   // If the change was refused and the record is no newer, trying again at once would spin.
   if (!result.applied) return result.record.decided.value.rev > record.decided.value.rev;
   cancelReplaced(deps, next, unfinished);
+  if (next.outbox !== undefined && !isAlways(next.definition)) cancelOutwaited(deps, name);
   return delivery.deliver(result.record);
 }
 
@@ -158,10 +160,8 @@ function nextOf(deps: AdvancerDeps, current: Current, facts: Facts): Promise<Sch
 
 async function afterTicks(deps: AdvancerDeps, current: Current, facts: Facts): Promise<Schedule> {
   const { name, schedule } = current;
-  const { overlap, nodes } = schedule.definition;
   const { unfinished } = facts;
-  // A slow run on one node must not make the other nodes skip theirs.
-  const isPerNode = nodes === "all" && overlap === "skip" && schedule.queue.length === 0;
+  const isPerNode = skipsPerNode(schedule.definition) && schedule.queue.length === 0;
   const timetable = deps.ports.calendar.timetable(timingOf(name, schedule));
   const isBusy = unfinished.length > 0 && !isPerNode;
   const [waiting] = unfinished.filter(({ decided }) => decided.value.phase === "OPEN");
@@ -257,7 +257,7 @@ function faultOf(deps: AdvancerDeps, { definition }: Schedule, outbox: Outbox): 
 
 /** Does not wait: the end of each run wakes the schedule. */
 function cancelReplaced(
-  { ports, taskActions }: AdvancerDeps,
+  deps: AdvancerDeps,
   { isReplacing, queue: [tick] }: Schedule,
   runs: readonly TaskRecord[],
 ): void {
@@ -265,12 +265,23 @@ function cancelReplaced(
   for (const { id, decided } of runs) {
     // The replacement can arrive here before the revision of the schedule that started it.
     if ((decided.spec.schedule?.at ?? 0) >= tick) continue;
-    if (isStopping(decided.value)) continue;
-    taskActions.cancel(id).catch((error: unknown) =>
-      ports.log.debug("could not cancel a run to replace it", {
-        task: id,
-        reason: errorMessage(error),
-      }),
-    );
+    if (!isStopping(decided.value)) cancelRun(deps, id);
   }
+}
+
+type CancelDeps = Pick<AdvancerDeps, "ports" | "taskActions" | "runHistory">;
+
+/** Otherwise such a run would go on with its steps and retries beside a later one. */
+export function cancelOutwaited(deps: CancelDeps, name: string): void {
+  for (const { id } of deps.runHistory.outwaited(name)) cancelRun(deps, id);
+}
+
+/** A cancel that fails, for lack of a quorum, is repeated at a later tick. */
+function cancelRun({ ports, taskActions }: CancelDeps, id: TaskId): void {
+  taskActions.cancel(id).catch((error: unknown) =>
+    ports.log.debug("could not cancel a run to replace it", {
+      task: id,
+      reason: errorMessage(error),
+    }),
+  );
 }

@@ -1,4 +1,5 @@
-import { valueIn } from "../../core/named/named.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { namedId, valueIn } from "../../core/named/named.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { runId, runRecords } from "../../core/schedule/runs.ts";
 import type { Outbox } from "../../core/schedule/schedule.ts";
@@ -46,4 +47,18 @@ export function createOutboxDelivery(deps: DeliveryDeps): OutboxDelivery {
       return isStored;
     },
   };
+}
+
+/** Creates the runs of the schedule's latest revision, and returns that. @throws TASK_UNDECIDED */
+export async function deliverOutbox(
+  deps: Pick<DeliveryDeps, "ports" | "replica"> & { readonly delivery: OutboxDelivery },
+  name: string,
+): Promise<TaskRecord | undefined> {
+  const task = deps.replica.live(namedId(deps.ports.hash, "schedule", name));
+  if (task === undefined) return undefined;
+  const { working, committed } = task;
+  await committed;
+  if (await deps.delivery.deliver(working)) return working;
+  const message = `the latest run of the schedule ${name} is not yet stored on a quorum; look at \`blanket schedule show ${name}\` before you try again.`;
+  throw new BlanketError("TASK_UNDECIDED", message, { name });
 }

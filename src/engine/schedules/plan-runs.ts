@@ -31,7 +31,7 @@ import { ruleOf, withDefaultRule } from "./alerts.ts";
 import { taskToSubmit, withHours } from "./imported-runs.ts";
 import { whyUnrunnable } from "./why-unrunnable.ts";
 
-interface RunPlannerDeps {
+export interface RunPlannerDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -63,6 +63,13 @@ export interface RunPlanner {
     ticks: readonly number[],
     placement: Placement,
   ): Promise<Outbox | undefined>;
+  /** For the runs that a person starts at `now`, from a checked spec. @throws NODE_AWAY */
+  planManual(
+    record: TaskRecord,
+    spec: TaskSpec,
+    now: number,
+    nodes: readonly string[] | undefined,
+  ): Promise<Outbox>;
   /**
    * The names of the nodes that get a run each. Undefined if the schedule does not pin its runs.
    */
@@ -76,6 +83,11 @@ export interface RunPlanner {
 export function createRunPlanner(deps: RunPlannerDeps): RunPlanner {
   return {
     plan: (record, schedule, ticks, placement) => plan(deps, record, schedule, ticks, placement),
+    async planManual(record, spec, now, nodes) {
+      const outbox = await emptyOutbox(deps, record, spec, now);
+      const runs = (nodes ?? [undefined]).map((node) => planRun(deps, 0, outbox, now, node));
+      return { ...outbox, runs };
+    },
     notifyRule: async (schedule) => (await check(deps, schedule)).spec.notify,
     async eligibleNodes(schedule) {
       if (schedule.definition.nodes === undefined) return undefined;
@@ -92,7 +104,6 @@ async function plan(
   ticks: readonly number[],
   { now, without = [], only, startBy }: Placement,
 ): Promise<Outbox | undefined> {
-  const { options, session } = deps;
   const checked = await check(deps, schedule);
   const run = {
     ...checked.spec,
@@ -105,22 +116,38 @@ async function plan(
   const nodes =
     failure === undefined ? pinned?.filter((node) => !without.includes(node)) : undefined;
   if (nodes?.length === 0) return undefined;
-  if (!(await replicateBlobs(deps, votersOf(record), spec.files))) {
-    throw new BlanketError("NODE_AWAY", "a workflow's plan could not be copied to a quorum.");
-  }
-  const outbox: Outbox = {
-    origin: options.nodeId,
-    boot: session.boot,
-    createdAt: now,
-    voters: votersOf(record),
-    spec: startBy === undefined ? spec : { ...spec, startBy: startBy + wakeGraceMs(deps, spec) },
+  const timed =
+    startBy === undefined ? spec : { ...spec, startBy: startBy + wakeGraceMs(deps, spec) };
+  const outbox = {
+    ...(await emptyOutbox(deps, record, timed, now)),
     ...(failure === undefined ? {} : { failure }),
-    runs: [],
   };
+  const { jitterMs } = schedule.definition;
   const runs = ticks.flatMap((tick) =>
-    (nodes ?? [undefined]).map((node) => planRun(deps, schedule, outbox, tick, node)),
+    (nodes ?? [undefined]).map((node) => planRun(deps, jitterMs, outbox, tick, node)),
   );
   return { ...outbox, runs };
+}
+
+/** Resolves once a quorum of the schedule's voters has the files of `spec`. */
+async function emptyOutbox(
+  deps: RunPlannerDeps,
+  record: TaskRecord,
+  spec: TaskSpec,
+  createdAt: number,
+): Promise<Outbox> {
+  const voters = votersOf(record);
+  if (!(await replicateBlobs(deps, voters, spec.files))) {
+    throw new BlanketError("NODE_AWAY", "a workflow's plan could not be copied to a quorum.");
+  }
+  return {
+    origin: deps.options.nodeId,
+    boot: deps.session.boot,
+    createdAt,
+    voters,
+    spec,
+    runs: [],
+  };
 }
 
 async function check(
@@ -194,7 +221,7 @@ function nodesFor(
 
 function planRun(
   deps: RunPlannerDeps,
-  { definition: { jitterMs } }: Schedule,
+  jitterMs: number,
   outbox: Outbox,
   scheduledAt: number,
   node: string | undefined,

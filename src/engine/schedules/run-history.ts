@@ -1,23 +1,15 @@
 import type { TaskId } from "../../core/ids.ts";
-import { votersOf, type TaskRecord } from "../../core/record/record.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { newestFirst } from "../../core/schedule/kept-runs.ts";
-import { pinnedNode } from "../../core/schedule/runs.ts";
+import type { LostRun } from "../../core/schedule/overlap.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
-import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
-import { claimedMembers } from "../replica/claimed-members.ts";
-import type { NamedIndex } from "../replica/named-index.ts";
-import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
 import type { Merger } from "../replication/merge-records.ts";
-import type { ScheduleClock } from "./schedule-clock.ts";
+import { asLostRun, countsUntil, type OverlapDeps } from "./overlap.ts";
 
-interface RunHistoryDeps {
-  readonly replica: Replica;
-  readonly named: NamedIndex;
-  readonly members: Members;
+interface RunHistoryDeps extends OverlapDeps {
   readonly merger: Merger;
-  readonly scheduleClock: ScheduleClock;
 }
 
 /** The runs of each schedule, from their own records. No lock is stored, so none can get stuck. */
@@ -26,6 +18,10 @@ export interface RunHistory {
   runs(schedule: string): readonly Row[];
   /** The runs that the overlap policy counts. */
   unfinished(schedule: string): readonly TaskRecord[];
+  /** Those of them that have an attempt on a lost node, and so keep later runs from starting. */
+  lost(schedule: string): readonly LostRun[];
+  /** The runs on lost nodes that the overlap policy has stopped waiting for. */
+  outwaited(schedule: string): readonly LostRun[];
   /** The runs that are or may become active, even if their nodes or their voters are lost. */
   unended(schedule: string): readonly TaskRecord[];
   /** When the latest successful tick ended, in Unix milliseconds; 0 if there is none. */
@@ -34,28 +30,30 @@ export interface RunHistory {
   fetchMissing(ids: readonly TaskId[]): Promise<void>;
 }
 
-/** A node that stopped cleanly is probably restarting, and its tasks are still running. */
-const restartMsMax = 30_000;
 /** Short, because the tick waits, and the run may have been deleted long ago. */
 const fetchMsMax = 300;
 
 export function createRunHistory(deps: RunHistoryDeps): RunHistory {
-  const { replica, members, merger } = deps;
+  const { replica, members, merger, scheduleClock } = deps;
   const { rows } = replica;
   const unended = (schedule: string) =>
     rows
       .bySchedule(schedule)
       .flatMap(({ finishedAt, record }) => (finishedAt === 0 && record ? [record] : []))
       .filter((record) => !record.forced && !isPausedImport(record));
+  const onLostNodes = (schedule: string) =>
+    unended(schedule).flatMap((run) => asLostRun(deps, schedule, run) ?? []);
+  const isAhead = (schedule: string, time: number) =>
+    time === Infinity || time > scheduleClock.now(schedule);
   return {
     runs(schedule) {
-      const horizon = deps.scheduleClock.changeTime(schedule) + cursorAheadMsMax;
+      const horizon = scheduleClock.changeTime(schedule) + cursorAheadMsMax;
       return newestFirst(rows.bySchedule(schedule), horizon);
     },
     unfinished: (schedule) =>
-      unended(schedule).filter(
-        (record) => !isStuckOnLostNode(deps, schedule, record) && !lacksQuorum(deps, record),
-      ),
+      unended(schedule).filter((run) => isAhead(schedule, countsUntil(deps, schedule, run))),
+    lost: (schedule) => onLostNodes(schedule).filter(({ until }) => isAhead(schedule, until)),
+    outwaited: (schedule) => onLostNodes(schedule).filter(({ until }) => !isAhead(schedule, until)),
     unended,
     lastSuccessAt: (schedule) => lastSuccessAt(deps, schedule),
     async fetchMissing(ids) {
@@ -93,38 +91,7 @@ function tickOf({ details }: Row): number {
   return details?.schedule?.at ?? 0;
 }
 
-/** The schedule can outlive the voters of an earlier run, because it is taken over. */
-function lacksQuorum({ members }: RunHistoryDeps, record: TaskRecord): boolean {
-  if (record.decided.value.phase !== "OPEN") return false;
-  return members.whyUndecided(votersOf(record)) !== undefined;
-}
-
 /** Only an imported run has a key. It arrives paused, and may never be resumed. */
 function isPausedImport({ decided: { value, spec } }: TaskRecord): boolean {
   return value.phase === "OPEN" && value.paused && spec.key !== undefined;
-}
-
-/** A workflow is stuck once all of its running steps are. */
-function isStuckOnLostNode(deps: RunHistoryDeps, schedule: string, run: TaskRecord): boolean {
-  const claimed = claimedMembers(deps.replica.rows, run);
-  return (claimed.length > 0 ? claimed : [run]).every((task) => isOnLostNode(deps, schedule, task));
-}
-
-/**
- * A run that depends on a lost node may never end, and must not stop the schedule. A `rerun` task
- * still counts: it moves to another node, and its leases keep it from overlapping.
- */
-function isOnLostNode(
-  { members, named }: RunHistoryDeps,
-  schedule: string,
-  { decided: { value, spec } }: TaskRecord,
-): boolean {
-  // A schedule that is itself pinned to a lost node waits for it, so that runs do not pile up.
-  const isSpread = named.get("schedule", schedule)?.definition.nodes !== undefined;
-  const pinned = isSpread ? pinnedNode(spec.tags) : undefined;
-  const owner = value.phase === "CLAIMED" && spec.onLost !== "rerun" ? value.owner : undefined;
-  const node = pinned === undefined ? owner : members.idOf(pinned);
-  const awayMs = node && members.awayMs(node);
-  if (node === undefined || awayMs === undefined) return false;
-  return members.find(node)?.status !== "left" || awayMs > restartMsMax;
 }

@@ -95,7 +95,8 @@ function stateOf(
   // What keeps the next tick from starting matters more than what became of the last one.
   const comesFirst = cause === "clock" || cause === "overdue" || cause === "refused";
   const next = comesFirst ? null : whyRunsFail(deps, definition);
-  return { state: "ACTIVE", reason: next ?? reason, cause: next === null ? cause : "waiting" };
+  if (next !== null) return { state: "ACTIVE", reason: next, cause: "waiting" };
+  return { state: "ACTIVE", reason, cause, ...(advice && { advice }) };
 }
 
 function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinition): string | null {

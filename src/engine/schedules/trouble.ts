@@ -5,6 +5,7 @@ import { olderCause } from "../../core/older-data/reason-sentences.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { quorum } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { lostRunAdvice, whyHeldUp } from "../../core/schedule/overlap.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
@@ -19,6 +20,7 @@ import {
 } from "../../core/schedule/trouble.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import { hasTicks, isAlways } from "../../core/spec/schedule-definition.ts";
+import { ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { isCaughtUp } from "../base/session.ts";
 import { wakeGraceMs } from "../membership/wakeable.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
@@ -66,7 +68,7 @@ export function troubleOf(deps: TroubleDeps, schedule: NamedSchedule): Trouble |
       .find(Boolean) ??
     (isAlways(schedule.value.definition)
       ? held(deps, schedule)
-      : runs[0] && hung(deps, schedule, runs[0])) ??
+      : (onLostNode(deps, schedule, runs) ?? (runs[0] && hung(deps, schedule, runs[0])))) ??
     lastTick(deps, schedule) ??
     late
   );
@@ -187,6 +189,19 @@ function blockedTick({ skipped, queue }: Schedule, { createdAt }: TaskRecord): n
       to > createdAt && cause === "overlap",
   );
   return skip?.from ?? queue.find((tick) => tick > createdAt);
+}
+
+/** A run that holds up a tick, although nobody can tell whether it is still going. */
+function onLostNode(
+  { runHistory }: TroubleDeps,
+  { name, value }: NamedSchedule,
+  runs: readonly TaskRecord[],
+): Trouble | undefined {
+  const lost = runHistory.lost(name).find(({ awayMs }) => awayMs >= ownerAwayMs);
+  const run = runs.find(({ id }) => id === lost?.id);
+  const tick = run && blockedTick(value, run);
+  if (lost === undefined || tick === undefined) return undefined;
+  return { cause: "overlap", tick, reason: whyHeldUp(lost), advice: lostRunAdvice(lost) };
 }
 
 function hung(

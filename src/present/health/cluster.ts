@@ -64,9 +64,10 @@ export function scheduleFindings(schedules: readonly ScheduleView[]): readonly F
   if (schedules.length === 0) return [];
   // One outage usually holds them all, so the advice is given once.
   const firstHeld = schedules.find(({ state }) => state === "HELD");
-  const findings = schedules.flatMap(
-    (schedule) => scheduleFinding(schedule, schedule === firstHeld ? schedule.advice : []) ?? [],
-  );
+  const findings = schedules.flatMap((schedule) => {
+    const isRepeated = schedule.state === "HELD" && schedule !== firstHeld;
+    return scheduleFinding(schedule, isRepeated ? [] : schedule.advice) ?? [];
+  });
   const fine = `${counted(schedules.length, "schedule")}, none held or failing`;
   if (findings.length === 0) return [onCluster("ok", "schedules", fine)];
   return [...Map.groupBy(findings, ({ severity }) => severity)].flatMap(([severity, all]) => {
@@ -84,18 +85,12 @@ function scheduleFinding(
 ): Finding | undefined {
   const { name, state, reason, cause } = schedule;
   const finding = findingOn("schedule", name);
-  // A long run may be intended, and the next tick may do better than the last.
-  if (cause === "overlap" || cause === "refused" || cause === "missed")
-    return finding(
-      "warning",
-      "schedules",
-      `the schedule ${name} is stuck: ${reason}`,
-      `blanket why ${name}`,
-    );
   if (state === "HELD" || (state === "ACTIVE" && reason !== null)) {
+    // A long run may be intended, and the next tick may do better than the last.
+    const isMild = cause === "overlap" || cause === "refused" || cause === "missed";
     const text = `the schedule ${name} ${state === "HELD" ? "is held" : "is stuck"}: ${reason}`;
     const advised = advice.length === 0 ? text : `${text}. ${advice.join(" ")}`;
-    return finding("bad", "schedules", advised, `blanket why ${name}`);
+    return finding(isMild ? "warning" : "bad", "schedules", advised, `blanket why ${name}`);
   }
   const count = failedTicks(schedule);
   if (count === 0) return undefined;

@@ -91,6 +91,7 @@ test("a run of a changed schedule offers the current version", smoke, async ({ o
   await save("old");
   onTestFinished(async () => void (await node.request("DELETE", path)));
   const [old] = (await (await node.request("POST", `${path}/run`)).json()) as [TaskView];
+  await node.reaches(old.id, "SUCCESS");
   await save("new");
 
   const page = await open(`tasks/${old.id}`);

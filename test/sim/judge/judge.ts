@@ -8,7 +8,7 @@ import { isFinal } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
-import { type Cluster, keySpace } from "../cluster.ts";
+import { type Cluster, holderOf, keySpace } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { acceptanceFault } from "./acceptance.ts";
 import { createAmendJudge } from "./amend-rules.ts";
@@ -92,7 +92,9 @@ export function createJudge(cluster: Cluster): Judge {
   // Votes are not followed once a quorum is lost, so the end of such a run may be unknown.
   const isOver = (id: TaskId): boolean =>
     votes.isClosed(id) || votes.isForgotten(id) || tasks.of(id).isForceAsked;
-  const schedules = createScheduleBook(cluster, votes.isForgotten, isOver);
+  const isRunning = (id: TaskId): boolean =>
+    tasks.of(id).runs.some(({ end, node }) => end === undefined && holderOf(cluster, node));
+  const schedules = createScheduleBook(cluster, votes.isForgotten, isOver, isRunning);
   const chains = createChainJudge();
   const witnesses = createWitnesses(cluster);
   const shareFault = createShareRule(cluster);

@@ -1,3 +1,4 @@
+import { typeDefaults } from "../../../src/contract/task-type/schema.ts";
 import { sameData } from "../../../src/core/compare.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
 import { valueIn } from "../../../src/core/named/named.ts";
@@ -5,7 +6,7 @@ import { alarmReceipt } from "../../../src/core/notify/alarms.ts";
 import { deliveryState, receiptOf } from "../../../src/core/record/receipt.ts";
 import type { TaskRecord } from "../../../src/core/record/record.ts";
 import { runId } from "../../../src/core/schedule/runs.ts";
-import type { Schedule } from "../../../src/core/schedule/schedule.ts";
+import type { Outbox, Schedule } from "../../../src/core/schedule/schedule.ts";
 import { firstTicks, ticksOf, timingOf } from "../../../src/core/schedule/ticks.ts";
 import { isAlways } from "../../../src/core/spec/schedule-definition.ts";
 import { finishedAt } from "../../../src/core/task/leaves-at.ts";
@@ -42,11 +43,13 @@ interface Change {
 /**
  * `isForgotten`: a quorum of the record's voters lost their disks, so no guarantee applies.
  * `isOver`: the run was closed or given up.
+ * `isRunning`: its command runs on a node that has not been removed.
  */
 export function createScheduleBook(
   cluster: Cluster,
   isForgotten: (id: TaskId) => boolean,
   isOver: (id: TaskId) => boolean,
+  isRunning: (id: TaskId) => boolean,
 ): ScheduleBook {
   const revisions = new Map<string, TaskRecord>();
   const runs = new Map<TaskId, TaskId>();
@@ -65,7 +68,7 @@ export function createScheduleBook(
       runs.set(id, record.id);
       if (outbox?.failure !== undefined) failed.add(id);
       decidedIn.set(id, Math.min(rev, decidedIn.get(id) ?? rev));
-      if (isAlways(schedule.definition)) continue;
+      if (isAlways(schedule.definition) || outbox?.spec.isManualRun) continue;
       // A schedule that is deleted and created again is another schedule.
       const tick = `${record.id} ${createdAt} ${nominalOf(schedule, run.scheduledAt)} ${run.node}`;
       const first = runOfTick.get(tick) ?? id;
@@ -98,6 +101,8 @@ export function createScheduleBook(
     return undefined;
   }
 
+  const overlaps = createOverlapRule((id) => isRunning(id) && !isOver(id));
+
   function changeFault(name: string, from?: TaskRecord, to?: TaskRecord): string | undefined {
     const [before, after] = [valueIn(from, "schedule"), valueIn(to, "schedule")];
     if (!from || !to || before === undefined || after === undefined) return undefined;
@@ -110,7 +115,7 @@ export function createScheduleBook(
     isFailed: (run) => failed.has(run),
     mayBeReplaced(run) {
       const schedule = runs.get(run);
-      if (schedule === undefined || isForgotten(schedule)) return true;
+      if (schedule === undefined || isForgotten(schedule) || overlaps.isOutwaited(run)) return true;
       return (replacingIn.get(schedule) ?? -1) >= (decidedIn.get(run) ?? 0);
     },
     stored(record) {
@@ -124,9 +129,40 @@ export function createScheduleBook(
       const fault =
         changeFault(named.name, revisions.get(keyOf(rev - 1)), record) ??
         changeFault(named.name, record, revisions.get(keyOf(rev + 1))) ??
-        (schedule && (doubledTick(record, schedule) ?? secondRun(record, schedule)));
+        (schedule &&
+          (doubledTick(record, schedule) ??
+            secondRun(record, schedule) ??
+            overlaps.decided(record, schedule)));
       if (isForgotten(record.id)) return undefined;
       return fault && `revision ${rev} of the schedule ${named.name}: ${fault}`;
+    },
+  };
+}
+
+/** I58. Runs on every node are left out, because each node has its own. */
+function createOverlapRule(isGoing: (run: TaskId) => boolean) {
+  /** By schedule, the outboxes that were decided under a policy against overlap. */
+  const outboxes = new Map<string, Map<TaskId, { rev: number; outbox: Outbox }>>();
+  const outwaited = new Set<TaskId>();
+  return {
+    isOutwaited: (run: TaskId) => outwaited.has(run),
+    decided({ id, decided }: TaskRecord, { definition, outbox, createdAt }: Schedule) {
+      const isExclusive = definition.overlap !== "allow" && definition.nodes !== "all";
+      const [run] = outbox?.runs ?? [];
+      if (!isExclusive || isAlways(definition) || !outbox || !run) return undefined;
+      const known = outboxes.get(`${id} ${createdAt}`) ?? new Map();
+      outboxes.set(`${id} ${createdAt}`, known);
+      const next = runId(sha256, outbox, run);
+      if (known.has(next)) return undefined;
+      const { rev } = decided.value;
+      const earlier = [...known].filter(([, other]) => other.rev < rev);
+      for (const each of outbox.runs) known.set(runId(sha256, outbox, each), { rev, outbox });
+      for (const [other, { outbox: own }] of earlier) {
+        // No run takes that long, but a clock can jump.
+        if (outbox.createdAt - own.createdAt >= typeDefaults.timeoutMs) outwaited.add(other);
+        else if (isGoing(other)) return `the run ${next} was decided while ${other} ran (I58)`;
+      }
+      return undefined;
     },
   };
 }

@@ -26,10 +26,28 @@ export const scheduleBugs: Bugs = {
       {
         file: restarts,
         text: "return row.record?.forced ? 0 : undefined;",
-        fault: `return deps.runHistory.unfinished(row.details.schedule.name)
-          .some((run) => run.id === id) ? undefined : 0;`,
+        fault: `const owner = row.record?.decided.value.owner;
+          return owner && !deps.members.isAlive(owner) ? 0 : undefined;`,
       },
-      { file: restarts, text: "runHistory.unended(name)", fault: "runHistory.unfinished(name)" },
+      { file: restarts, text: "runHistory.unended(name)", fault: "[]" },
+    ],
+  },
+  "overlap-on-silence": {
+    what: "a run on a lost node does not count for the overlap policy (F107)",
+    story: "run-on-lost-node",
+    changes: [
+      {
+        file: "src/engine/schedules/overlap.ts",
+        text: "if (members.isRetired(owner)) return 0;",
+        fault: "return 0;",
+      },
+    ],
+  },
+  "manual-run-overlaps": {
+    what: "a manual run ignores the overlap policy (F107)",
+    story: "run-on-lost-node",
+    changes: [
+      { file: "src/engine/schedules/manual-run.ts", text: "assertIdle(deps, name);", fault: "" },
     ],
   },
   "alarm-once": {

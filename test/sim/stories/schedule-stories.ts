@@ -1,3 +1,4 @@
+import { undefinedIf } from "../../../src/core/errors.ts";
 import { namedId, valueIn } from "../../../src/core/named/named.ts";
 import { defaultEvents } from "../../../src/core/spec/notify-rule.ts";
 import type { ScheduleDefinition } from "../../../src/core/spec/schedule-definition.ts";
@@ -167,7 +168,36 @@ const alwaysOnLostNode: Story = {
   },
 };
 
+/** The daemon of a run is away while ticks are due, and a user asks for a run too. */
+const runOnLostNode: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { chance, history, judge } = scene.world;
+    const machines = await begin(scene);
+    const overlap = chance.pick(["skip", "queue", "replace"] as const);
+    const definition = definitionOf("a", { when: "@every 10s", runMs: 70_000, overlap });
+    await set(scene, chance.pick(machines), definition);
+    const isRunning = (machine: Machine): boolean => machine.keeper().running() > 0;
+    await scene.pass(20_000, () => machines.some(isRunning));
+    const owner = machines.find(isRunning);
+    if (owner === undefined) return judge.find(new Finding("liveness", "no run has started"));
+    const other = chance.pick(machines.filter((machine) => machine !== owner));
+    const endDisturbance = history.disturbances.begin([owner.name]);
+    owner.killDaemon();
+    await scene.pass(45_000);
+    other
+      .ask((control) => control.runSchedule(name, "user"))
+      .catch(undefinedIf("TRANSITION_ILLEGAL"));
+    await scene.pass(5_000);
+    owner.startDaemon();
+    endDisturbance();
+    await scene.pass(15_000);
+    await removeAndRest(scene, owner);
+  },
+};
+
 export const scheduleStories = {
+  "run-on-lost-node": runOnLostNode,
   "always-on-lost-node": alwaysOnLostNode,
   "stopped-twice": stoppedTwice,
   "edited-at-tick": editedAtTick,

@@ -78,7 +78,8 @@ export const runSchedule = {
   method: "POST",
   path: "/schedule/:name/run",
   scope: "submit",
-  summary: "Start a run now, even if the schedule is paused or another run has not ended.",
+  summary:
+    "Start a run now, even if the schedule is paused, unless that would break its `overlap`.",
   params,
   answers: { 201: Type.Array(Task, { description: "One run, or one for each of its nodes." }) },
   errors: [

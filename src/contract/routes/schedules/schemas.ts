@@ -261,7 +261,7 @@ export const Schedule = Type.Object(
       "The kind of that reason, unless it is paused or finished.",
     ),
     advice: Type.Optional(
-      Type.Array(Type.String(), { description: "What to do about a HELD schedule, in sentences." }),
+      Type.Array(Type.String(), { description: "What to do about the reason, in sentences." }),
     ),
     description: Type.String({ description: "`when` in words.", examples: ["at 02:30"] }),
     next: Type.Array(Rfc3339, { description: "The next three ticks, or restarts of `@always`." }),

@@ -75,6 +75,7 @@ export function ScheduleDetails({ name }: { readonly name: string }) {
 
 function Problems({ schedule }: { readonly schedule: ScheduleView }) {
   const { state, reason, notifications } = schedule;
+  const advice = adviceFor(schedule).join(" ").replaceAll("`", "");
   const problems = [
     ...(reason !== null && (state === "ACTIVE" || state === "HELD") ? [capitalized(reason)] : []),
     ...notifications.flatMap(({ channel, error }) =>
@@ -88,7 +89,7 @@ function Problems({ schedule }: { readonly schedule: ScheduleView }) {
           {problem}
         </p>
       ))}
-      {state === "HELD" && <p class="muted">{adviceFor(schedule).join(" ").replaceAll("`", "")}</p>}
+      {advice !== "" && <p class="muted">{advice}</p>}
     </>
   );
 }

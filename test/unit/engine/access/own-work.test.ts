@@ -55,6 +55,9 @@ test("a person's schedule with an image uses Apptainer, whoever starts it", asyn
   const lab = await startFileCluster();
   await lab.schedule("ada", 'command = "x"\ncontainer.image = "alpine"');
   await lab.pass(20_000);
+  await lab.as("ada", (api) =>
+    api.editSchedule("often", (old) => ({ definition: { ...old, overlap: "allow" } }), "local"),
+  );
   await lab.as("boss", runNow);
   const run = { account: "ada", driver: "apptainer", state: "WAITING" };
   expect(await lab.list({ schedule: "often" })).toMatchObject([run, run]);

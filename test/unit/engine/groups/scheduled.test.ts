@@ -72,7 +72,7 @@ describe("a scheduled workflow", () => {
     expect(sent).toMatchObject([failure, { event: "recovery", task: run.id }]);
   });
 
-  test("does not overlap itself, but goes on if a step is held on a lost node", async () => {
+  test("does not overlap itself, even if a step is held on a lost node", async () => {
     const { script, apply, at, pass, machines, runsOf, until } = await startGroupCluster();
     script.a = { runMs: 12_000 };
     await apply("flow", twoSteps);
@@ -82,7 +82,7 @@ describe("a scheduled workflow", () => {
     expect(mostAtOnce(runsOf("a"))).toBe(1);
     machines[runsOf("a")[2].node].cutPower();
     await pass(45_000);
-    expect(runsOf("a").length).toBeGreaterThan(3);
+    expect(runsOf("a")).toHaveLength(3);
   });
 });
 

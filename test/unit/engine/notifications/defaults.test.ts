@@ -61,7 +61,7 @@ test("a default channel gets only the public facts of a person's run", async () 
 test("a restricted token retries a run with default channels, but not with others", async () => {
   const { at, cluster } = await startNotifying(["rabbit"], { rabbit: { channels } });
   async function retried(fields) {
-    const settings = job(3, { environment: {}, ...fields }, { when: "@yearly" });
+    const settings = job(3, { environment: {}, ...fields }, { when: "@yearly", overlap: "allow" });
     await at((control) => control.setSchedule("job", settings, "test"));
     const [{ id }] = await at((control) => control.runSchedule("job", "test"));
     await cluster.pass(2_000);

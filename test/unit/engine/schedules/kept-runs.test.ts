@@ -17,7 +17,13 @@ async function start() {
     count: (filter = {}) => at((control) => control.count(filter)),
     schedule(more = {}, fields = {}) {
       const task = { type: "plain", environment: { LABEL: "job" }, tags: [], files: [], ...more };
-      const definition = { ...scheduleDefaults, when: "0 0 29 2 *", task, ...fields };
+      const definition = {
+        ...scheduleDefaults,
+        when: "0 0 29 2 *",
+        overlap: "allow",
+        task,
+        ...fields,
+      };
       return at((control) => control.setSchedule("job", { definition }, "test"));
     },
     async run(times: number) {

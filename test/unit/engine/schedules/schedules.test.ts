@@ -140,15 +140,6 @@ describe("with runs of 25 s every 10 s", () => {
   });
 });
 
-test("a run on a dead node does not stop the schedule", async () => {
-  const { cluster, runs, ticks } = await withSchedule(trio, {}, hour);
-  await cluster.pass(12 * second);
-  const [{ node }] = await runs();
-  cluster.machines[node].killDaemon();
-  await cluster.pass(20 * second);
-  expect(await ticks(trio.find((name) => name !== node))).toEqual([10, 20]);
-});
-
 test("a new time, a resume and the same schedule again make no past tick due", async () => {
   const { cluster, set, ticks, start } = await withSchedule(["rabbit"], { when: "@every 1h" });
   await cluster.pass(20 * minute);

@@ -1,0 +1,68 @@
+// How long a run on a lost node holds up its schedule. @see docs/schedules-reference.md#a-run-on-a-lost-node
+
+import { shortIdDigits, type TaskId } from "../ids.ts";
+import type { TaskRecord } from "../record/record.ts";
+import { rfc3339 } from "../rfc3339.ts";
+import { isPack } from "../spec/kinds.ts";
+import { boundedTimeout } from "../spec/timeout-max.ts";
+import { longestStopMs } from "../stop/grace.ts";
+import type { TaskType } from "../task-type/task-type.ts";
+
+/** Short enough that a nightly job misses no night. */
+const untimedMsMin = 12 * 3_600_000;
+
+interface LostFacts {
+  /** Since when this node has not reached the attempt's owner, in schedule time. */
+  readonly lostAt: number;
+  /** Undefined if this node lacks the task's type. */
+  readonly type: Pick<TaskType, "timeoutMs" | "killGraceMs"> | undefined;
+  /** How long the longest of the schedule's kept runs took. */
+  readonly longestRunMs: () => number;
+}
+
+/**
+ * The time after which a claimed attempt on a lost node is taken to have ended. Its keeper enforces
+ * the timeout without the daemon. Without a timeout, the time is an estimate.
+ */
+export function mayRunUntil(record: TaskRecord, facts: LostFacts): number {
+  const { lostAt, type } = facts;
+  const { spec, value } = record.decided;
+  const started = record.started[value.n];
+  // The timeout in a pack's spec is that of one item.
+  const askedMs = isPack(spec) ? 0 : (spec.timeoutMs ?? started?.timeoutMs ?? type?.timeoutMs);
+  const timeoutMs = boundedTimeout(spec, askedMs ?? 0);
+  const isInBatchQueue = started === undefined && record.job !== undefined;
+  if (timeoutMs === 0 || isInBatchQueue)
+    return lostAt + Math.max(untimedMsMin, 2 * facts.longestRunMs(), timeoutMs);
+  // The owner's clock may be wrong, but the attempt started between these two times.
+  const startedAt = Math.min(Math.max(started?.at ?? lostAt, record.createdAt), lostAt);
+  return startedAt + timeoutMs + longestStopMs(spec.killGraceMs ?? type?.killGraceMs ?? 0);
+}
+
+/** A run that keeps later ones from starting, and has an attempt on a lost node. */
+export interface LostRun {
+  readonly id: TaskId;
+  /** The node's name. */
+  readonly node: string;
+  readonly awayMs: number;
+  /** When the schedule goes on by itself. Infinity while the run has other work too. */
+  readonly until: number;
+}
+
+/** A phrase about the run's schedule. */
+export function whyHeldUp({ id, node, until }: LostRun): string {
+  const limit = Number.isFinite(until) ? `, or until ${rfc3339(toMinute(until))}` : "";
+  return `its run ${id.slice(0, shortIdDigits)} may still be going on ${node}, which is unreachable; no other run starts until ${node} answers${limit}`;
+}
+
+/** Rounds up, so that the text does not change from one look to the next. */
+function toMinute(time: number): number {
+  return Math.ceil(time / 60_000) * 60_000;
+}
+
+export function lostRunAdvice({ id, node }: LostRun): readonly string[] {
+  return [
+    `Start Blanket on ${node}, or reconnect it.`,
+    `If you know that the run has ended, let the schedule go on with \`blanket cancel --force ${id.slice(0, shortIdDigits)}\`.`,
+  ];
+}
