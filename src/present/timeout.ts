@@ -1,9 +1,13 @@
 import { formatDuration } from "../core/duration.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 
-type Timed = Pick<TaskView, "timeout" | "timeoutMax">;
+type Timed = Pick<TaskView, "timeout" | "timeoutMax" | "isFileUnread">;
 
-export function timeoutText({ timeout, timeoutMax }: Timed): string {
+/** Stands for a setting that a submitted file may have. */
+export const fileUnreadText = "unknown, because this node could not read its file";
+
+export function timeoutText({ timeout, timeoutMax, isFileUnread }: Timed): string {
+  if (isFileUnread) return fileUnreadText;
   if (timeout === 0) return "none";
   const text = formatDuration(timeout * 1_000);
   if (timeoutMax === undefined) return text;

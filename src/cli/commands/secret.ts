@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { secretNameFault, type SecretView } from "../../core/named/secret.ts";
 import { isSealingKey } from "../../core/task/sealed-environment.ts";
+import { counted } from "../../present/count.ts";
 import { age } from "../../present/times.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
@@ -70,14 +71,25 @@ async function setSecret(client: Client, words: readonly string[], isJson: boole
 
 const sealedTasks = "tasks of run --here --detach";
 
+/** Such as `backup`, and `./dump.toml (1 task, schedule nightly)`. */
+function usersOf({ usedBy, files = [] }: SecretView): readonly string[] {
+  return usedBy.map((name) => {
+    const file = files.find((each) => each.name === name);
+    if (file === undefined) return name;
+    const tasks = file.tasks === 0 ? [] : [counted(file.tasks, "task")];
+    const schedules = file.schedules.map((schedule) => `schedule ${schedule}`);
+    return `${name} (${[...tasks, ...schedules].join(", ")})`;
+  });
+}
+
 async function listSecrets(client: Client, isJson: boolean): Promise<void> {
   const secrets = await client.secrets();
   if (isJson) return print(asJson(secrets));
   if (secrets.length === 0) return print("no secrets\n");
-  const rows = secrets.map(({ name, updatedAt, updatedBy, usedBy }: SecretView) => [
-    name,
-    `${age(updatedAt, Date.now())} ago by ${updatedBy}`,
-    isSealingKey(name) ? sealedTasks : usedBy.join(",") || "-",
+  const rows = secrets.map((secret) => [
+    secret.name,
+    `${age(secret.updatedAt, Date.now())} ago by ${secret.updatedBy}`,
+    isSealingKey(secret.name) ? sealedTasks : usersOf(secret).join(",") || "-",
   ]);
   return print(renderTable(["NAME", "UPDATED", "USED BY"], rows, readScreen(process.env)));
 }
@@ -85,7 +97,7 @@ async function listSecrets(client: Client, isJson: boolean): Promise<void> {
 async function remove(client: Client, names: readonly string[], isJson: boolean): Promise<void> {
   await forEachId(names, async (name) => {
     const removed = await client.removeSecret(name);
-    const types = removed.usedBy.join(", ");
+    const types = usersOf(removed).join(", ");
     if (types !== "") say(`Tasks of ${types} cannot start until ${name} is set again.`);
     if (isSealingKey(name)) say(`The ${sealedTasks} that used ${name} cannot start any more.`);
     return isJson ? asJson(removed) : `${name} was removed\n`;

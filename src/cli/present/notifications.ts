@@ -3,6 +3,7 @@ import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { NotifyView } from "../../core/spec/notify-rule.ts";
 import type { NotificationView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
+import { fileUnreadText } from "../../present/timeout.ts";
 
 /** Such as "ops on failure, overdue (1h)". */
 export function describeNotify({ on, to, overdue = 0, afterFailures }: NotifyView): string {
@@ -28,7 +29,8 @@ export function describeNotification(message: NotificationView): string {
 }
 
 /** The channels that a schedule alerts. */
-export function describeAlerts({ alerts }: ScheduleView): string {
+export function describeAlerts({ alerts, isFileUnread, task }: ScheduleView): string {
+  if (isFileUnread && !task.notify) return fileUnreadText;
   if (alerts === null) return "nobody";
   return describeNotify(alerts) + (alerts.isDefault ? " (by default)" : "");
 }

@@ -10,9 +10,19 @@ const Secret = Type.Object(
     updatedAt: Rfc3339,
     updatedBy: Type.String({ examples: ["local"] }),
     usedBy: Type.Array(Type.String(), {
-      description: "The task types on this node that list the secret.",
+      description: "The task types on this node that list the secret, and the names in `files`.",
       examples: [["backup"]],
     }),
+    files: Type.Optional(
+      Type.Array(
+        Type.Object({
+          name: Type.String({ examples: ["./dump.toml"] }),
+          tasks: Type.Integer({ description: "The number of its unfinished tasks." }),
+          schedules: Type.Array(Type.String()),
+        }),
+        { description: "The submitted files that list the secret and have work to come." },
+      ),
+    ),
   },
   { title: "Secret" },
 );

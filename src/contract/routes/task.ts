@@ -202,6 +202,12 @@ export const Task = Type.Object(
           "The limit of `timeout_max` on this task, in seconds, or an admin's extension of it. Absent if it has none.",
       }),
     ),
+    isFileUnread: Type.Optional(
+      Type.Literal(true, {
+        description:
+          "This node could not read its submitted file, so `timeout`, `environment` and `image` lack what that sets.",
+      }),
+    ),
     gpus: Type.Optional(
       Type.Immutable(
         Type.Array(Type.String(), {

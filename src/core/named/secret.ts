@@ -7,8 +7,18 @@ export interface SecretView {
   readonly name: string;
   readonly updatedAt: string;
   readonly updatedBy: string;
-  /** The task types on the responding node that list the secret. */
+  /** The task types on the responding node that list the secret, and the names in `files`. */
   readonly usedBy: readonly string[];
+  /** The submitted files that list it and have work to come. Absent if there are none. */
+  readonly files?: readonly FileUse[];
+}
+
+export interface FileUse {
+  /** Such as `./dump.toml`. */
+  readonly name: string;
+  /** The number of its unfinished tasks. A workflow or an array counts as one. */
+  readonly tasks: number;
+  readonly schedules: readonly string[];
 }
 
 /** Why `name` cannot be the name of a secret, as the end of a sentence; otherwise undefined. */

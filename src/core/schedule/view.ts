@@ -87,6 +87,8 @@ export interface ScheduleStatus {
   readonly lastFailure: RunSummary | null;
   /** The rule in effect, if any. */
   readonly alerts: AlertsView | null;
+  /** This node could not read its file, so `alerts` may lack the rule that the file has. */
+  readonly isFileUnread?: true;
   /** The messages about missed ticks: each channel's latest, and those still to be sent. */
   readonly notifications: TaskView["notifications"];
   readonly voters: readonly string[];

@@ -2,12 +2,16 @@ import type { Person } from "../access/owner.ts";
 import { type Requirements, userTags, taskSecretsFeature } from "../features.ts";
 import { type GpuOptions, pickGpuOptions } from "../resources/gpu-options.ts";
 import { inOrder, type Resources } from "../resources/resources.ts";
+import type { FileReference } from "./file-reference.ts";
+import { submittedFileOf, versionOfFile } from "./submitted-file.ts";
 
 /** The requirements that a worker must meet to run a task. */
 export type Needs = Pick<Requirements, "requires"> &
   Person &
   GpuOptions & {
     readonly type: string;
+    /** Set if the type is a submitted file, which its name does not identify. */
+    readonly fileVersion?: string;
     readonly tags: readonly string[];
     readonly resources?: Resources;
     readonly preemptible?: boolean;
@@ -17,10 +21,13 @@ export type Needs = Pick<Requirements, "requires"> &
   };
 
 /** Takes them from a spec. */
-export function needsOf(spec: Needs): Needs {
+export function needsOf(spec: Needs & { readonly files?: readonly FileReference[] }): Needs {
   const { type, tags, requires, resources, preemptible, driver, step, account, asTaskUser } = spec;
+  const file = spec.files && submittedFileOf({ type, files: spec.files });
+  const fileVersion = file ? versionOfFile(file.sha256) : spec.fileVersion;
   return {
     type,
+    ...(fileVersion !== undefined && { fileVersion }),
     tags: userTags(tags),
     ...(requires && { requires }),
     ...(resources && { resources, ...pickGpuOptions(spec) }),
@@ -39,6 +46,7 @@ export function hasOwnSecrets({ requires }: Needs): boolean {
 export function needsKey(needs: Needs): string {
   return JSON.stringify([
     needs.type,
+    needs.fileVersion,
     needs.tags,
     needs.requires,
     needs.resources && inOrder(needs.resources),

@@ -163,7 +163,7 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   /** Those of `outputs` that need not match a file. */
   readonly optionalOutputs?: readonly string[];
   /** Set in a sensor: what the work needs that will follow it on the same node. */
-  readonly checksFor?: Omit<Needs, keyof Person>;
+  readonly checksFor?: Omit<Needs, keyof Person | "fileVersion">;
   /** The last attempt after which the memory limit was raised. */
   readonly grownAfter?: number;
   /** Set if the type has `[cleanup]`. */

@@ -99,6 +99,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly gpus?: readonly string[];
   /** The longest timeout that it can have without an admin, in seconds. */
   readonly timeoutMax?: number;
+  /** This node could not read its file, so `timeout`, `environment` and `image` may be wrong. */
+  readonly isFileUnread?: true;
   /** `HOST:PORT` for each of its ports, while it runs. */
   readonly addresses: Readonly<Record<string, string>>;
   /** Of the last attempt, once it has ended. */

@@ -54,6 +54,7 @@ export interface ViewFacts {
     readonly digest: string;
     readonly timeoutMs: number;
     readonly image?: string | undefined;
+    readonly isFileUnread?: true;
   };
   /** The task's own variables with those that it inherits or gets as a member. */
   readonly variables?: Readonly<Record<string, string>>;
@@ -253,6 +254,7 @@ function runFields(record: TaskRecord, started: Started | undefined, context: Vi
     typeDigest: started?.typeDigest ?? context.type.digest,
     ...userFieldsView(spec, { timeoutMs, retries: spec.retry.attempts - 1 }),
     ...(limitMs !== undefined && { timeoutMax: limitMs / 1_000 }),
+    ...(started === undefined && context.type.isFileUnread && { isFileUnread: true as const }),
     ...driverFields(record, started, context),
     ...(started?.gpus && { gpus: started.gpus }),
     addresses: record.decided.value.phase === "CLAIMED" ? addressesOf(started, context) : {},

@@ -59,5 +59,5 @@ function needsWorker(deps: DemandDeps, record: TaskRecord, pools: Set<string>): 
     pools.add(pool);
     if (isRunnable(deps, needsOf(spec))) return false;
   }
-  return ownTypeFault(deps, spec.type) === undefined;
+  return ownTypeFault(deps, needsOf(spec)) === undefined;
 }

@@ -25,7 +25,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { FairShare } from "../dispatch/fair-share.ts";
 import type { Picker } from "../dispatch/picker.ts";
-import { typeFault, ownTypeFault } from "../execution/attempt-plan.ts";
+import { fileFault, typeFault, ownTypeFault } from "../execution/attempt-plan.ts";
 import { whyOutlastsNode } from "../execution/wall-time.ts";
 import {
   clusterTypeFault,
@@ -150,7 +150,7 @@ async function whyNoFiles(
 function tagsFor(deps: ExplainDeps, { decided }: TaskRecord): readonly string[] | null {
   const needs = needsOf(decided.spec);
   if (wakeableFor(deps, needs).length > 0) return null;
-  return tagsToRun(needs, clusterTypeFault(deps, needs.type), workerGroups(deps, needs)) ?? null;
+  return tagsToRun(needs, clusterTypeFault(deps, needs), workerGroups(deps, needs)) ?? null;
 }
 
 function nodeWhy(deps: ExplainDeps, record: TaskRecord, node: NodeView): NodeWhy {
@@ -208,7 +208,9 @@ function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string
   const peer = deps.members.find(node.id as NodeId);
   const isLocal = node.id === deps.options.nodeId;
   const own = deps.ports.types.lookup(needs.type);
-  const fault = isLocal ? ownTypeFault(deps, needs.type) : peerFault(peer?.member, needs.type, own);
+  const fault = isLocal
+    ? ownTypeFault(deps, needs)
+    : (peerFault(peer?.member, needs.type, own) ?? fileFault(deps.ports, needs));
   const driver = driverNeeds(own, needs);
   const remoteGroups = peer === undefined ? [] : memberGroups(peer, driver);
   const groups = isLocal ? deps.workers.summaryFor(driver) : remoteGroups;

@@ -6,7 +6,7 @@ import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import { openBlob } from "../files/open-upload.ts";
 import type { Members } from "../membership/members.ts";
 import { archivedTasks } from "../query/archived-tasks.ts";
-import { exportTasks } from "../query/export-tasks.ts";
+import { type ExportTasksDeps, exportTasks } from "../query/export-tasks.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -16,7 +16,7 @@ import { importTask } from "../tasks/import-task.ts";
 import { importUnfinished } from "../tasks/import-unfinished.ts";
 import { assertDeclared, isStrict } from "./input-rules.ts";
 
-interface ExportApiDeps {
+interface ExportApiDeps extends ExportTasksDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;

@@ -41,6 +41,7 @@ import { chunksOf } from "../base/chunks.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
+import { readFilesToShow } from "../files/submitted-files.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -84,6 +85,8 @@ export function createScheduleApi(deps: ScheduleApiDeps & SealDeps): ScheduleCon
       assertLoaded(deps);
       const all = named.all("schedule");
       const selected = all.filter(({ value }) => owners?.includes(scheduleOwner(value)) ?? true);
+      const tasks = selected.map(({ value }) => value.definition.task);
+      await readFilesToShow(deps, tasks, "local");
       const views: ScheduleView[] = [];
       for (const chunk of chunksOf(selected, schedulesPerTurn)) {
         if (views.length > 0) await sleep(deps.ports.clock, 0);
@@ -91,7 +94,10 @@ export function createScheduleApi(deps: ScheduleApiDeps & SealDeps): ScheduleCon
       }
       return views;
     },
-    schedule: async (name) => show(deps, name, find(deps, name)),
+    async schedule(name) {
+      await readFilesToShow(deps, [find(deps, name).definition.task], "cluster");
+      return show(deps, name, find(deps, name));
+    },
     async setSchedule(name, given, by, { replace = true } = {}) {
       const sealed = await sealSchedule(deps, given);
       return save(deps, name, by, async (before) => {

@@ -20,6 +20,7 @@ import { writesDirectory, type Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import { openUpload } from "../files/open-upload.ts";
+import { readFilesToShow } from "../files/submitted-files.ts";
 import { type AnswerDeps, answerStep } from "../groups/answer.ts";
 import type { Cascade } from "../groups/cascade.ts";
 import {
@@ -98,6 +99,11 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     return presenter.show(await act(await deps.lookup.id(idOrPrefix)));
   }
 
+  async function withFile(record: TaskRecord): Promise<TaskRecord> {
+    await readFilesToShow(deps, [record.decided.spec], "cluster");
+    return record;
+  }
+
   return {
     async list(filter, page) {
       assertLoaded(deps);
@@ -108,9 +114,9 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       const { folds: _folds, ...selection } = await resolved(deps, filter);
       return listing.count(selection);
     },
-    find: async (idOrPrefix) => showOne(deps, await deps.lookup.record(idOrPrefix)),
+    find: async (idOrPrefix) => showOne(deps, await withFile(await deps.lookup.record(idOrPrefix))),
     async why(idOrPrefix) {
-      const record = await deps.lookup.record(idOrPrefix);
+      const record = await withFile(await deps.lookup.record(idOrPrefix));
       const holders = holdersAhead(deps, record);
       return { ...(await explainTask(deps, record)), ...(holders.length > 0 && { holders }) };
     },
@@ -121,7 +127,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     },
     async wait(id, signal) {
       assertLoaded(deps);
-      return showOne(deps, await taskActions.closed(id, signal));
+      return showOne(deps, await withFile(await taskActions.closed(id, signal)));
     },
     cancel: async (idOrPrefix, isForced, revisions) =>
       change(idOrPrefix, (id) => taskActions.cancel(id, isForced, revisions)),
@@ -169,6 +175,8 @@ async function list(
   const records = asksForLast(selection, page)
     ? await newestTask(deps, selection)
     : await deps.listing.page(selection, page);
+  const specs = records.map(({ decided }) => decided.spec);
+  await readFilesToShow(deps, specs, "local");
   const views = await showRenumbered(deps, records, selection.parent as TaskId | undefined);
   return views.map((task) => {
     const foldedRuns = folds?.get(task.id);

@@ -317,8 +317,8 @@ function matches(state: State, group: SlotGroup, needs: Needs): boolean {
   return suits(group, needs) && hasType(state, needs) && mayRun(state, group, needs);
 }
 
-function hasType(state: State, { type }: Needs): boolean {
-  if (ownTypeFault(state.deps, type) === undefined) return true;
+function hasType(state: State, needs: Needs): boolean {
+  if (ownTypeFault(state.deps, needs) === undefined) return true;
   reviewLater(state);
   return false;
 }

@@ -10,6 +10,7 @@ import { sleep } from "../../core/sleep.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isInputFile } from "../../core/spec/group-files.ts";
 import { isPack } from "../../core/spec/kinds.ts";
+import type { Needs } from "../../core/spec/needs.ts";
 import { isSubmittedType, refusesFiles, runTypeName } from "../../core/spec/submitted-file.ts";
 import { attemptKey, type JournalStarting, noBootId } from "../../core/store/journal.ts";
 import { type TypeEntry, clashingFile } from "../../core/task-type/type-entry.ts";
@@ -276,15 +277,20 @@ export function typeFault(entry: TypeEntry | undefined): TypeFault {
   return entry.missingSecrets && { secrets: entry.missingSecrets };
 }
 
-/** Like `typeFault`, by name. A node takes either every submitted file, or none. */
+/** Like `typeFault`, for a task with these needs. */
 export function ownTypeFault(
   { ports, options }: Pick<AttemptPlanDeps, "ports" | "options">,
-  type: string,
+  needs: Needs,
 ): TypeFault {
-  if (!isSubmittedType(type)) return typeFault(ports.types.lookup(type));
-  return refusesFiles(options) || typeFault(ports.types.lookup(runTypeName))
-    ? "missing"
-    : undefined;
+  if (!isSubmittedType(needs.type)) return typeFault(ports.types.lookup(needs.type));
+  if (refusesFiles(options) || typeFault(ports.types.lookup(runTypeName))) return "missing";
+  return fileFault(ports, needs);
+}
+
+/** Why no node can run a submitted file. A file that this node has not read yet has no fault. */
+export function fileFault({ types }: AttemptPlanDeps["ports"], needs: Needs): TypeFault {
+  const secrets = needs.fileVersion && types.lookup(needs.type, needs.fileVersion)?.missingSecrets;
+  return secrets ? { secrets } : undefined;
 }
 
 function startingEntry(

@@ -14,7 +14,7 @@ import type { Session } from "../base/session.ts";
 import { couldRunIfAlive } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import { mayWake, wakeableFor } from "../membership/wakeable.ts";
-import { ownTypeFault } from "./attempt-plan.ts";
+import { fileFault, ownTypeFault } from "./attempt-plan.ts";
 import type { Workers } from "./workers.ts";
 
 export interface WorkerGroupsDeps {
@@ -38,7 +38,8 @@ export function workerGroups(
   const entry = ports.types.lookup(type);
   const driver = driverNeeds(entry, needs);
   const { isCordoned } = session;
-  const lacksOwn = ownTypeFault({ ports, options }, type) !== undefined;
+  const lacksOwn = ownTypeFault({ ports, options }, needs) !== undefined;
+  const lacksAll = fileFault(ports, needs) !== undefined;
   const ownProblem = whyNotForPerson(members.find(options.nodeId)?.member, needs);
   const own =
     session.isSyncing || !supports(needs, options.features)
@@ -53,7 +54,7 @@ export function workerGroups(
     const seen = members.find(id);
     if (seen === undefined || seen.member.syncing || !supports(needs, seen.member.features))
       return [];
-    const lacksType = !offersType(seen.member, type);
+    const lacksType = lacksAll || !offersType(seen.member, type);
     const isOtherCordoned = seen.member.cordoned;
     return memberGroups(seen, driver).map((group) => ({
       ...group,
@@ -84,18 +85,20 @@ export function slotsFor(deps: WorkerGroupsDeps, needs: Needs): number {
   return [...byNode.values()].reduce((sum, count) => sum + count, 0);
 }
 
-/** Why no live node can run tasks of this type; undefined if one can. */
-export function clusterTypeFault(deps: WorkerGroupsDeps, type: string): TypeFault {
-  const { members } = deps;
-  const fault = ownTypeFault(deps, type);
+/** Why no live node can run the task's type; undefined if one can. */
+export function clusterTypeFault(deps: WorkerGroupsDeps, needs: Needs): TypeFault {
+  const { ports, members } = deps;
+  const fault = ownTypeFault(deps, needs);
   if (fault === undefined || members.isAlone()) return fault;
-  const isElsewhere = members.others().some((id) => offersType(members.find(id)?.member, type));
-  return isElsewhere ? undefined : fault;
+  const isElsewhere = members
+    .others()
+    .some((id) => offersType(members.find(id)?.member, needs.type));
+  return isElsewhere ? fileFault(ports, needs) : fault;
 }
 
 /** Whether some live worker could run the task if it were idle. */
 export function isRunnable(deps: WorkerGroupsDeps, needs: Needs): boolean {
-  return !isUnrunnable(needs, clusterTypeFault(deps, needs.type), workerGroups(deps, needs));
+  return !isUnrunnable(needs, clusterTypeFault(deps, needs), workerGroups(deps, needs));
 }
 
 /** Adds to the reason why a task waits what a sleeping machine could do for it. */

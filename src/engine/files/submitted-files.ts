@@ -3,8 +3,10 @@
 import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { valueIn } from "../../core/named/named.ts";
 import { withUtf16Mark } from "../../core/older-data/unmarked-utf16.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import {
@@ -94,7 +96,47 @@ export async function tryReadingFile(deps: SubmittedFileDeps, task: TaskFiles): 
   );
 }
 
-/** Keeps the files of all unfinished tasks in memory, because plans and views need their keys. */
+/** A view waits no longer for a file from other nodes. */
+const viewWaitMsMax = 2_000;
+
+/**
+ * Call this before you show tasks or schedules. With `local`, it asks no other node, because a list
+ * can have many files that are gone.
+ */
+export async function readFilesToShow(
+  deps: SubmittedFileDeps,
+  tasks: readonly TaskFiles[],
+  reach: "local" | "cluster",
+): Promise<void> {
+  const { ports } = deps;
+  const unread = new Map(
+    tasks.filter((task) => isUnread(ports, task)).map((task) => [keyOf(task), task]),
+  );
+  for (const task of unread.values()) {
+    const file = submittedFileOf(task);
+    if (file && (await ports.files.hasBlob(file.sha256))) await tryReadingFile(deps, task);
+    else if (reach === "cluster")
+      await Promise.race([tryReadingFile(deps, task), sleep(ports.clock, viewWaitMsMax)]);
+  }
+}
+
+function isUnread(ports: Pick<EnginePorts, "types">, task: TaskFiles): boolean {
+  return isSubmittedType(task.type) && entryOfTask(ports, task) === undefined;
+}
+
+/** Marks a view that lacks the settings of its file, so that nobody takes the defaults for them. */
+export function fileUnreadField(ports: Pick<EnginePorts, "types">, task: TaskFiles) {
+  return isUnread(ports, task) ? ({ isFileUnread: true } as const) : {};
+}
+
+/** The work that a record has yet to run: a schedule's task, or the task itself until it ends. */
+export function futureTaskOf(record: TaskRecord): TaskFiles | undefined {
+  const { spec, value } = record.decided;
+  if (spec.named !== undefined) return valueIn(record, "schedule")?.definition.task;
+  return value.phase === "CLOSED" ? undefined : spec;
+}
+
+/** Keeps the files of all schedules and unfinished tasks in memory, for plans, alerts and views. */
 export function createFileReader(deps: SubmittedFileDeps & { readonly replica: Replica }): Loop {
   const { replica, typeVersions } = deps;
   const wanted = new Map<string, TaskFiles>();
@@ -108,15 +150,18 @@ export function createFileReader(deps: SubmittedFileDeps & { readonly replica: R
     }
   }
 
-  function want({ decided: { spec, value } }: TaskRecord): void {
-    if (!isStarted || value.phase === "CLOSED" || !isSubmittedType(spec.type)) return;
+  function want(record: TaskRecord): void {
+    const task = futureTaskOf(record);
+    if (!isStarted || task === undefined || !isSubmittedType(task.type)) return;
     const isIdle = wanted.size === 0;
-    wanted.set(keyOf(spec), spec);
+    wanted.set(keyOf(task), task);
     if (isIdle) void readAll();
   }
 
   typeVersions.keepFilesOf(() =>
-    Array.from(replica.liveTasks(), ({ working }) => keyOf(working.decided.spec)),
+    Array.from(replica.liveTasks(), ({ working }) =>
+      keyOf(futureTaskOf(working) ?? working.decided.spec),
+    ),
   );
   replica.onPublished(({ record }) => want(record));
   return {

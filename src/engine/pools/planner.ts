@@ -191,7 +191,7 @@ function isStillWaiting(deps: PlannerDeps, { id }: Waiter): boolean {
 }
 
 function hasFreeWorker(deps: PlannerDeps, needs: Needs): boolean {
-  return whyWaiting(needs, clusterTypeFault(deps, needs.type), workerGroups(deps, needs)) === "";
+  return whyWaiting(needs, clusterTypeFault(deps, needs), workerGroups(deps, needs)) === "";
 }
 
 function canUsePermit(deps: PlannerDeps, needs: Needs, owner: string): boolean {

@@ -8,12 +8,13 @@ import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { readFilesToShow, type SubmittedFileDeps } from "../files/submitted-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
 import type { TaskPresenter } from "./task-view.ts";
 
-interface ExportTasksDeps {
+export interface ExportTasksDeps extends SubmittedFileDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
@@ -76,6 +77,7 @@ export async function exportedTask(
   record: TaskRecord,
 ): Promise<ExportedTask> {
   const plan = await planOf(deps, record);
+  await readFilesToShow(deps, [record.decided.spec], "local");
   return {
     ...deps.presenter.show(record),
     record: withoutSummary(withoutHoldings(record)),

@@ -91,6 +91,6 @@ function whyNoMore(deps: GangReasonDeps, group: TaskRecord, holders: readonly st
   const needs = needsOf(group.decided.spec);
   const all = withKeptRoom(deps, group, needs, workerGroups(deps, needs));
   const others = all.filter(({ node }) => !holders.includes(node));
-  const fault = clusterTypeFault(deps, needs.type);
+  const fault = clusterTypeFault(deps, needs);
   return withHealth(deps, group, others, (groups) => whyWaiting(needs, fault, groups), holders);
 }

@@ -37,7 +37,7 @@ import {
   workerGroups,
 } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
-import { entryOfTask } from "../files/submitted-files.ts";
+import { entryOfTask, fileUnreadField } from "../files/submitted-files.ts";
 import { withHealth } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
@@ -140,6 +140,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
       digest: entry?.digest ?? digestElsewhere(deps, spec),
       timeoutMs: type?.timeoutMs ?? 0,
       image: type && imageFor(type, spec),
+      ...fileUnreadField(deps.ports, spec),
     },
     variables: given,
     nodeName: (id) => record.imported?.names[id] ?? deps.members.nameOf(id),
@@ -352,7 +353,7 @@ function whyUnclaimed(deps: PresenterDeps, record: TaskRecord): Reason | null {
   const { spec } = record.decided;
   if (isGroup(spec)) return null;
   const needs = needsOf(spec);
-  const fault = clusterTypeFault(deps, spec.type);
+  const fault = clusterTypeFault(deps, needs);
   const all = withKeptRoom(deps, record, needs, workerGroups(deps, needs));
   const why = withBorrowedNodes(deps, record, all, (usable) =>
     withHealth(deps, record, usable, (groups) => whyWaiting(needs, fault, groups)),

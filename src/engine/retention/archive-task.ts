@@ -2,26 +2,14 @@ import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { holdersOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
-import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import type { Members } from "../membership/members.ts";
-import { exportedTask } from "../query/export-tasks.ts";
-import type { TaskPresenter } from "../query/task-view.ts";
-import type { Replica } from "../replica/replica.ts";
-
-interface ArchiveTaskDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
-  readonly replica: Replica;
-  readonly members: Members;
-  readonly presenter: TaskPresenter;
-}
+import { type ExportTasksDeps, exportedTask } from "../query/export-tasks.ts";
 
 /**
  * Archives a task before it is deleted. Refuses if its files exceed half of the free disk space,
  * because the node needs space for other work.
  * @throws STORE_UNAVAILABLE
  */
-export async function archiveTask(deps: ArchiveTaskDeps, record: TaskRecord): Promise<void> {
+export async function archiveTask(deps: ExportTasksDeps, record: TaskRecord): Promise<void> {
   const { files, host } = deps.ports;
   const { freeBytes, totalBytes } = host().disk;
   const bytes = await files.usedBytes(record.id);
@@ -40,7 +28,7 @@ export async function archiveTask(deps: ArchiveTaskDeps, record: TaskRecord): Pr
  * user has removed it. If the node that ran it was removed or is temporary, the first node with a
  * copy does it.
  */
-export function isArchivedHere({ options, members }: ArchiveTaskDeps, record: TaskRecord): boolean {
+export function isArchivedHere({ options, members }: ExportTasksDeps, record: TaskRecord): boolean {
   const { decided, removed, imported, origin } = record;
   if (decided.spec.retention?.keep !== "archive" || removed) return false;
   const owner = decided.value.phase === "CLOSED" ? decided.value.owner : undefined;

@@ -9,6 +9,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import type { Votes } from "../consensus/votes.ts";
 import { removeFiles } from "../files/remove-files.ts";
+import type { SubmittedFileDeps } from "../files/submitted-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
@@ -17,7 +18,7 @@ import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isArchivedHere, archiveTask } from "./archive-task.ts";
 
-interface CollectorDeps {
+interface CollectorDeps extends SubmittedFileDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;

@@ -3,6 +3,7 @@ import type { TaskRecord } from "../../core/record/record.ts";
 import { leavesAt } from "../../core/task/leaves-at.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
+import type { SubmittedFileDeps } from "../files/submitted-files.ts";
 import type { ExpiryTime } from "../membership/cluster-time.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
@@ -10,7 +11,7 @@ import type { Replica } from "../replica/replica.ts";
 import { isArchivedHere } from "./archive-task.ts";
 import type { Collector, IsStillSelected } from "./collect.ts";
 
-interface ExpiredKeysDeps {
+interface ExpiredKeysDeps extends SubmittedFileDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;

@@ -8,6 +8,7 @@ import type { Schedule } from "../../core/schedule/schedule.ts";
 import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import type { Trouble } from "../../core/schedule/trouble.ts";
 import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import {
   atBoot,
   hasTicks,
@@ -16,7 +17,7 @@ import {
 } from "../../core/spec/schedule-definition.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
-import { entryOfTask } from "../files/submitted-files.ts";
+import { entryOfTask, fileUnreadField } from "../files/submitted-files.ts";
 import type { Members } from "../membership/members.ts";
 import { type NoticesDeps, showNotifications } from "../query/notifications.ts";
 import type { StartGate } from "../query/start-gate.ts";
@@ -75,6 +76,7 @@ export function scheduleStatus(
     lastFailure: lastFailure === undefined ? null : summaryOf(deps, lastFailure),
     lastSuccessAt: lastSuccessAt === 0 ? null : rfc3339(lastSuccessAt),
     alerts: alertsOf(deps, schedule),
+    ...fileUnreadField(ports, schedule.definition.task),
     notifications: record === undefined ? [] : showNotifications(deps, record),
     voters: voters.map(members.nameOf),
   };
@@ -104,7 +106,7 @@ function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinitio
   if (when === atBoot) return null;
   const typeTags = entryOfTask(deps.ports, task)?.type?.tags ?? [];
   const tags = [...task.tags, ...typeTags];
-  const why = whyUnrunnable(deps, { type: task.type, tags });
+  const why = whyUnrunnable(deps, needsOf({ type: task.type, tags, files: task.files }));
   if (why === undefined || hasSleepingNode(deps.members, tags)) return null;
   return `its runs cannot start: ${why}`;
 }

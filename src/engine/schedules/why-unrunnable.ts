@@ -27,7 +27,7 @@ export function whyUnrunnable(deps: UnrunnableDeps, needs: Needs): string | unde
   if (node !== undefined && !deps.members.isAlive(node)) {
     return `its node, ${name}, ${deps.members.isRetired(node) ? "was removed" : "is unreachable"}`;
   }
-  const fault = clusterTypeFault(deps, needs.type);
+  const fault = clusterTypeFault(deps, needs);
   const groups = workerGroups(deps, needs);
   return isUnrunnable(needs, fault, groups) ? whyWaiting(needs, fault, groups) : undefined;
 }

@@ -282,7 +282,7 @@ async function arrayFields(
     const why =
       eligible.length > 0
         ? `none has a listed account ${account}`
-        : whyWaiting(needs, clusterTypeFault(deps, spec.type), workerGroups(deps, needs));
+        : whyWaiting(needs, clusterTypeFault(deps, needs), workerGroups(deps, needs));
     throw invalidArray(
       `no node can run ${spec.type}${why && `: ${why}`}; see \`blanket ls nodes\`.`,
     );

@@ -275,7 +275,8 @@ function withSensorsPlaced(steps: Plan, { type }: Run): Plan {
     const check = steps[sensor];
     if (check === undefined || step.spec.array !== undefined) continue;
     plan[number] = { sameNodeAs: sensor, ...step };
-    const spec = requiring({ ...check.spec, checksFor: needsOf(step.spec) }, pipelinesFeature);
+    const { fileVersion: _version, ...checksFor } = needsOf(step.spec);
+    const spec = requiring({ ...check.spec, checksFor }, pipelinesFeature);
     plan[sensor] = { ...check, spec };
   }
   return plan;

@@ -297,7 +297,7 @@ function oomPolicyWarnings({ oomPolicy, driver }: TaskSpec): readonly string[] {
 
 function startWarnings(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   const { ports, members, options } = deps;
-  const fault = clusterTypeFault(deps, spec.type);
+  const fault = clusterTypeFault(deps, needsOf(spec));
   const reasons = needsByDriver(deps, spec).flatMap((needs) => {
     const groups = workerGroups(deps, needs);
     if (!isUnrunnable(needs, fault, groups)) return [];

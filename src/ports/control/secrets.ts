@@ -3,7 +3,7 @@ import type { SecretView } from "../../core/named/secret.ts";
 /** Manages the cluster's secrets. Nothing returns their values. */
 export interface SecretControl {
   /** Sorted by name. */
-  secrets(): readonly SecretView[];
+  secrets(): Promise<readonly SecretView[]>;
   /** @throws FIELD_INVALID, SPEC_TOO_LARGE, FEATURE_UNSUPPORTED, TASK_UNDECIDED */
   setSecret(
     name: string,

@@ -273,6 +273,12 @@ export const Schedule = Type.Object(
     skipped: Type.Array(SkippedTicks, {
       description: "The latest ticks that did not run, newest first.",
     }),
+    isFileUnread: Type.Optional(
+      Type.Literal(true, {
+        description:
+          "This node could not read its submitted file, so `alerts` may lack that file's rule.",
+      }),
+    ),
     alerts: Type.Union(
       [
         Type.Object({

@@ -13,6 +13,7 @@ import {
 } from "../../../present/schedule.ts";
 import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
 import { shownPath } from "../../../present/submitted-file.ts";
+import { fileUnreadText } from "../../../present/timeout.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { durationText } from "../../task-form/texts.ts";
@@ -203,7 +204,8 @@ function lines(values: Readonly<Record<string, string>>) {
   return pairs.length > 0 && <code class="schedules-lines">{pairs.join("\n")}</code>;
 }
 
-function alertsText({ alerts }: ScheduleView): string {
+function alertsText({ alerts, isFileUnread, task }: ScheduleView): string {
+  if (isFileUnread && !task.notify) return capitalized(fileUnreadText);
   if (!alerts || alerts.to.length === 0) return "Nobody";
   return `${alerts.to.join(", ")} on ${alerts.on.join(", ")}${alerts.isDefault ? " (by default)" : ""}`;
 }
