@@ -112,7 +112,8 @@ async function advance(deps: AdvancerDeps, current: Current, ableSince: number):
   const { record, name, schedule } = current;
   // The next change replaces the outbox, so its runs must exist first.
   if (!(await delivery.deliver(record))) return false;
-  await runHistory.fetchMissing(schedule.lastRuns);
+  const knowsRuns = await runHistory.fetchMissing(schedule.lastRuns);
+  if (!knowsRuns && schedule.definition.overlap !== "allow") return false;
   const now = scheduleClock.now(name);
   const unfinished = runHistory.unfinished(name);
   cancelReplaced(deps, schedule, unfinished);

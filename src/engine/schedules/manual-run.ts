@@ -86,7 +86,10 @@ async function decideRuns(deps: ManualRunDeps, run: ManualRun): Promise<readonly
   const { after } = await namedRecords.update("schedule", name, async (before) => {
     const record = await deliverOutbox(deps, name);
     if (before === undefined || record === undefined) return before;
-    await runHistory.fetchMissing(before.lastRuns);
+    if (!(await runHistory.fetchMissing(before.lastRuns))) {
+      const message = `this node could not find out whether the last run of ${name} has ended; try again.`;
+      throw new BlanketError("NODE_AWAY", message, { name });
+    }
     assertIdle(deps, name);
     const outbox = await runPlanner.planManual(record, spec, scheduledAt, nodes);
     const lastRuns = outbox.runs.map((each) => runId(ports.hash, outbox, each));

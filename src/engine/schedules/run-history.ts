@@ -26,12 +26,12 @@ export interface RunHistory {
   unended(schedule: string): readonly TaskRecord[];
   /** When the latest successful tick ended, in Unix milliseconds; 0 if there is none. */
   lastSuccessAt(schedule: string): number;
-  /** Asks the other nodes for those of the runs that this node lacks. */
-  fetchMissing(ids: readonly TaskId[]): Promise<void>;
+  /**
+   * Asks the other nodes for those of the runs that this node lacks. Returns false if one is still
+   * missing and a live node has not answered, so that it may be running rather than deleted.
+   */
+  fetchMissing(ids: readonly TaskId[]): Promise<boolean>;
 }
-
-/** Short, because the tick waits, and the run may have been deleted long ago. */
-const fetchMsMax = 300;
 
 export function createRunHistory(deps: RunHistoryDeps): RunHistory {
   const { replica, members, merger, scheduleClock } = deps;
@@ -57,12 +57,14 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
     unended,
     lastSuccessAt: (schedule) => lastSuccessAt(deps, schedule),
     async fetchMissing(ids) {
-      const missing = ids.filter((id) => rows.get(id) === undefined && !replica.removed.has(id));
-      if (missing.length === 0) return;
-      const fetches = members
-        .others()
-        .map((node) => fetchRecords(members.rpc, node, missing, fetchMsMax));
-      await merger.merge((await Promise.all(fetches)).flatMap(({ records }) => records));
+      const isMissing = (id: TaskId) => rows.get(id) === undefined && !replica.removed.has(id);
+      const missing = ids.filter(isMissing);
+      if (missing.length === 0) return true;
+      const answers = await Promise.all(
+        members.others().map((node) => fetchRecords(members.rpc, node, missing)),
+      );
+      await merger.merge(answers.flatMap(({ records }) => records));
+      return answers.every(({ isWhole }) => isWhole) || !missing.some(isMissing);
     },
   };
 }

@@ -143,17 +143,20 @@ export function createScheduleBook(
 function createOverlapRule(isGoing: (run: TaskId) => boolean) {
   /** By schedule, the outboxes that were decided under a policy against overlap. */
   const outboxes = new Map<string, Map<TaskId, { rev: number; outbox: Outbox }>>();
+  const seen = new Set<TaskId>();
   const outwaited = new Set<TaskId>();
   return {
     isOutwaited: (run: TaskId) => outwaited.has(run),
     decided({ id, decided }: TaskRecord, { definition, outbox, createdAt }: Schedule) {
-      const isExclusive = definition.overlap !== "allow" && definition.nodes !== "all";
       const [run] = outbox?.runs ?? [];
-      if (!isExclusive || isAlways(definition) || !outbox || !run) return undefined;
+      if (isAlways(definition) || !outbox || !run) return undefined;
+      const next = runId(sha256, outbox, run);
+      // An edit of the policy keeps the outbox that was decided before it.
+      if (seen.has(next)) return undefined;
+      seen.add(next);
+      if (definition.overlap === "allow" || definition.nodes === "all") return undefined;
       const known = outboxes.get(`${id} ${createdAt}`) ?? new Map();
       outboxes.set(`${id} ${createdAt}`, known);
-      const next = runId(sha256, outbox, run);
-      if (known.has(next)) return undefined;
       const { rev } = decided.value;
       const earlier = [...known].filter(([, other]) => other.rev < rev);
       for (const each of outbox.runs) known.set(runId(sha256, outbox, each), { rev, outbox });
