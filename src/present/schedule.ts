@@ -58,7 +58,7 @@ export function conditionOf(schedule: ScheduleView): (typeof conditions)[number]
   }
 }
 
-/** What to do about a stuck or HELD schedule. A node that does not know every voter sends no advice. */
+/** What to do. A node that does not know a voter of a HELD schedule sends no advice. */
 export function adviceFor({ state, advice, voters }: ScheduleView): readonly string[] {
   if (state !== "HELD") return advice ?? [];
   return (

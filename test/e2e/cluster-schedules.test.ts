@@ -1,5 +1,6 @@
 /**
- * Goal: no tick is lost, doubled or overlapped when a node is killed, and `@always` survives a drain.
+ * Goal: when a node is killed, no tick is lost or doubled, and no runs overlap. `@always` survives
+ * a drain.
  * Method: three real nodes run a schedule every second, and each run appends its time to a file.
  * The node that decides the ticks is killed. Lateness is only printed here;
  * test/unit/engine/schedules asserts it in virtual time.

@@ -139,7 +139,8 @@ function oomWatchLines({ oomPolicy, memoryBytes }: RunLimits): string {
   if (memoryBytes === undefined) return "";
   const notice = quoteWord(oomNotice("out-of-memory", memoryBytes, "a process"));
   const onKill = oomPolicy === "continue" ? `printf '\\n%s\\n' ${notice}` : "kill -KILL -1";
-  return `read -r line </sys/fs/cgroup/pids.current || read -r line </sys/fs/cgroup/pids/pids.current
+  return `read -r line </sys/fs/cgroup/pids.current ||
+  read -r line </sys/fs/cgroup/pids/pids.current
 [ "$$ $line" != "1 1" ] || {
   (
     cd /sys/fs/cgroup

@@ -48,13 +48,7 @@ export function outcomeOf(client: RunEnd, evidence: Evidence): RunEnd {
   const breach = how.breach ?? refusal?.cause ?? client.breach;
   return withReasons(
     { ...how, at, ...(breach && { breach }), ...usageOf(client, report), ...unwrittenOf(client) },
-    [
-      reason,
-      how.breach === undefined ? killsReason(evidence) : undefined,
-      refusal?.text,
-      unenforced(evidence),
-      client.reason,
-    ],
+    [reason, killsReason(how, evidence), refusal?.text, unenforced(evidence), client.reason],
   );
 }
 
@@ -102,9 +96,9 @@ function wentOn({ report, limits }: Evidence): boolean {
 }
 
 /** Names the kills that did not end the task. They may be why it hung until it was stopped. */
-function killsReason(evidence: Evidence): string | undefined {
+function killsReason({ breach }: Pick<RunEnd, "breach">, evidence: Evidence): string | undefined {
   const kills = oomKillsOf(evidence);
-  return kills > 0 ? survivedKills(kills) : undefined;
+  return kills > 0 && breach === undefined ? survivedKills(kills) : undefined;
 }
 
 /** The report's keys for each figure: that of cgroup v2, then that of v1. */

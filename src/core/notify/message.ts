@@ -92,7 +92,7 @@ export function taskMessage(
   notice: Notice,
   task: TaskView,
   durationMs: number | undefined,
-  { failures = 0, scheduleTitle, program, advice = [] }: TaskFacts = {},
+  { failures = 0, scheduleTitle, program, advice }: TaskFacts = {},
 ): Message {
   const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
   const given = workflowReason(task) ?? statedReason(task) ?? reasonOf(task);
@@ -111,7 +111,7 @@ export function taskMessage(
     scheduledAt,
     state,
     exitCode,
-    reason: reason && withAdvice(reason, advice),
+    reason: withAdvice(reason, advice),
     node,
     attempt,
     duration: durationMs === undefined ? null : durationMs / 1_000,
@@ -120,8 +120,8 @@ export function taskMessage(
   };
 }
 
-function withAdvice(reason: string, advice: readonly string[]): string {
-  return advice.length === 0 ? reason : `${reason}. ${advice.join(" ")}`;
+function withAdvice(reason: string | null, advice: readonly string[] = []): string | null {
+  return reason === null || advice.length === 0 ? reason : `${reason}. ${advice.join(" ")}`;
 }
 
 /** Links to the message's task, or else its schedule, or else the overview. */

@@ -1,4 +1,5 @@
-// How long a run on a lost node holds up its schedule. @see docs/schedules-reference.md#a-run-on-a-lost-node
+// How long a run on a lost node holds up its schedule.
+// @see docs/schedules-reference.md#a-run-on-a-lost-node
 
 import { shortIdDigits, type TaskId } from "../ids.ts";
 import type { TaskRecord } from "../record/record.ts";

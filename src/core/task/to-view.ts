@@ -254,7 +254,7 @@ function runFields(record: TaskRecord, started: Started | undefined, context: Vi
     typeDigest: started?.typeDigest ?? context.type.digest,
     ...userFieldsView(spec, { timeoutMs, retries: spec.retry.attempts - 1 }),
     ...(limitMs !== undefined && { timeoutMax: limitMs / 1_000 }),
-    ...(started === undefined && context.type.isFileUnread && { isFileUnread: true as const }),
+    ...fileField(started, context),
     ...driverFields(record, started, context),
     ...(started?.gpus && { gpus: started.gpus }),
     addresses: record.decided.value.phase === "CLAIMED" ? addressesOf(started, context) : {},
@@ -277,6 +277,11 @@ function driverFields(record: TaskRecord, started: Started | undefined, context:
     driverOptions: maskSecrets(driverOptions),
     job: jobOf(record),
   };
+}
+
+/** An attempt that has started has recorded its settings, so it needs no file. */
+function fileField(started: Started | undefined, { type: { isFileUnread } }: ViewFacts) {
+  return started === undefined && isFileUnread ? { isFileUnread } : {};
 }
 
 function jobOf({ job, decided: { value } }: TaskRecord): TaskView["job"] {

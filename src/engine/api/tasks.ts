@@ -99,11 +99,6 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     return presenter.show(await act(await deps.lookup.id(idOrPrefix)));
   }
 
-  async function withFile(record: TaskRecord): Promise<TaskRecord> {
-    await readFilesToShow(deps, [record.decided.spec], "cluster");
-    return record;
-  }
-
   return {
     async list(filter, page) {
       assertLoaded(deps);
@@ -114,9 +109,10 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       const { folds: _folds, ...selection } = await resolved(deps, filter);
       return listing.count(selection);
     },
-    find: async (idOrPrefix) => showOne(deps, await withFile(await deps.lookup.record(idOrPrefix))),
+    find: async (idOrPrefix) =>
+      showOne(deps, await withFile(deps, await deps.lookup.record(idOrPrefix))),
     async why(idOrPrefix) {
-      const record = await withFile(await deps.lookup.record(idOrPrefix));
+      const record = await withFile(deps, await deps.lookup.record(idOrPrefix));
       const holders = holdersAhead(deps, record);
       return { ...(await explainTask(deps, record)), ...(holders.length > 0 && { holders }) };
     },
@@ -127,7 +123,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     },
     async wait(id, signal) {
       assertLoaded(deps);
-      return showOne(deps, await withFile(await taskActions.closed(id, signal)));
+      return showOne(deps, await withFile(deps, await taskActions.closed(id, signal)));
     },
     cancel: async (idOrPrefix, isForced, revisions) =>
       change(idOrPrefix, (id) => taskActions.cancel(id, isForced, revisions)),
@@ -164,6 +160,11 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       return presenter.show(await deps.checkpoints.save(record, parts, attempt));
     },
   };
+}
+
+async function withFile(deps: TaskApiDeps, record: TaskRecord): Promise<TaskRecord> {
+  await readFilesToShow(deps, [record.decided.spec], "cluster");
+  return record;
 }
 
 async function list(

@@ -43,6 +43,7 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
       .filter((record) => !record.forced && !isPausedImport(record));
   const onLostNodes = (schedule: string) =>
     unended(schedule).flatMap((run) => asLostRun(deps, schedule, run) ?? []);
+  const isMissing = (id: TaskId) => rows.get(id) === undefined && !replica.removed.has(id);
   const isAhead = (schedule: string, time: number) =>
     time === Infinity || time > scheduleClock.now(schedule);
   return {
@@ -57,7 +58,6 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
     unended,
     lastSuccessAt: (schedule) => lastSuccessAt(deps, schedule),
     async fetchMissing(ids) {
-      const isMissing = (id: TaskId) => rows.get(id) === undefined && !replica.removed.has(id);
       const missing = ids.filter(isMissing);
       if (missing.length === 0) return true;
       const answers = await Promise.all(

@@ -170,7 +170,7 @@ test("of manual runs that are asked for at once through all nodes, one starts", 
   const answers = Promise.allSettled(asked);
   await pass(20 * second);
   const errors = (await answers).flatMap((answer) => answer.reason ?? []);
-  expect(errors).toMatchObject(Array(5).fill(refused));
+  expect(errors).toMatchObject(Array.from({ length: 5 }, () => refused));
   expect(runs).toHaveLength(1);
   await schedule({ when: "@yearly", overlap: "allow" });
   expect(await runNow()).toHaveLength(1);
