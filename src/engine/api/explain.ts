@@ -35,6 +35,7 @@ import {
 } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { holdingOf } from "../files/holders.ts";
+import { readFilesToShow, type SubmittedFileDeps } from "../files/submitted-files.ts";
 import { whyAvoided } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
@@ -47,7 +48,7 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type ExplainRoomDeps, keptForOthersOf, keptRoomOf } from "./explain-room.ts";
 
-export interface ExplainDeps extends SubmittersDeps, ExplainRoomDeps {
+export interface ExplainDeps extends SubmittedFileDeps, SubmittersDeps, ExplainRoomDeps {
   readonly picker: Picker;
   readonly poolQueues: PoolQueues;
   readonly fairShare: FairShare;
@@ -64,6 +65,7 @@ export interface ExplainDeps extends SubmittersDeps, ExplainRoomDeps {
 
 /** Explains a task's state with a summary and, if it is WAITING or HELD, a reason for each node. */
 export async function explainTask(deps: ExplainDeps, record: TaskRecord): Promise<Why> {
+  await readFilesToShow(deps, [record.decided.spec], "cluster");
   const task = deps.presenter.show(record);
   const stuck = task.state === "RUNNING" ? whySubmitterStuck(deps, record) : undefined;
   const summary = stuck ?? task.reason ?? "";

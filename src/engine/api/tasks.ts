@@ -109,10 +109,9 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       const { folds: _folds, ...selection } = await resolved(deps, filter);
       return listing.count(selection);
     },
-    find: async (idOrPrefix) =>
-      showOne(deps, await withFile(deps, await deps.lookup.record(idOrPrefix))),
+    find: async (idOrPrefix) => showWithFile(deps, await deps.lookup.record(idOrPrefix)),
     async why(idOrPrefix) {
-      const record = await withFile(deps, await deps.lookup.record(idOrPrefix));
+      const record = await deps.lookup.record(idOrPrefix);
       const holders = holdersAhead(deps, record);
       return { ...(await explainTask(deps, record)), ...(holders.length > 0 && { holders }) };
     },
@@ -123,7 +122,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     },
     async wait(id, signal) {
       assertLoaded(deps);
-      return showOne(deps, await withFile(deps, await taskActions.closed(id, signal)));
+      return showWithFile(deps, await taskActions.closed(id, signal));
     },
     cancel: async (idOrPrefix, isForced, revisions) =>
       change(idOrPrefix, (id) => taskActions.cancel(id, isForced, revisions)),
@@ -162,9 +161,9 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
   };
 }
 
-async function withFile(deps: TaskApiDeps, record: TaskRecord): Promise<TaskRecord> {
+async function showWithFile(deps: TaskApiDeps, record: TaskRecord): ReturnType<typeof showOne> {
   await readFilesToShow(deps, [record.decided.spec], "cluster");
-  return record;
+  return showOne(deps, record);
 }
 
 async function list(
