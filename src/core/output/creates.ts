@@ -3,6 +3,7 @@ import { isSensor } from "../spec/spec.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { runVariables } from "../task-type/run-variables.ts";
 import { readActions } from "../task-type/template-actions.ts";
+import { finishedAt } from "../task/leaves-at.ts";
 import { ownState } from "../task/state.ts";
 
 export type CreatedPath =
@@ -30,8 +31,43 @@ export function writtenPath(record: TaskRecord): string | undefined {
   if (spec.creates === undefined || isSensor(spec.retry)) return undefined;
   const start = Object.values(record.started).at(-1);
   // A node can be lost before it has reported the start.
-  if (start === undefined && ownState(record) !== "LOST") return undefined;
+  const wasLost = ownState(record) === "LOST" || record.decided.value.ended !== undefined;
+  if (start === undefined && !wasLost) return undefined;
   const variables = { ...runVariables(undefined, spec).given, ...start?.typeEnvironment };
   const created = createdPath(spec.creates, variables);
   return created.kind === "path" ? created.path : undefined;
+}
+
+/** A task that may have written to the path of its `creates`. */
+export interface Writer {
+  readonly account?: string | undefined;
+  /** Unix milliseconds, or 0 if it has not ended. */
+  readonly finishedAt: number;
+  readonly isSuccess: boolean;
+}
+
+export interface FormerWriter extends Writer {
+  readonly path: string;
+}
+
+/** For a task that was removed or is being deleted, and so counts as ended. */
+export function formerWriter(record: TaskRecord): FormerWriter | undefined {
+  const path = writtenPath(record);
+  if (path === undefined) return undefined;
+  const startedAt = Object.values(record.started).at(-1)?.at ?? record.createdAt;
+  return {
+    path,
+    account: record.decided.spec.account,
+    finishedAt: finishedAt(record) || startedAt,
+    isSuccess: ownState(record) === "SUCCESS",
+  };
+}
+
+/** Whether a path that exists is not what a task left that failed or has not ended. */
+export function isComplete(all: readonly Writer[], account: string | undefined): boolean {
+  // A colleague can name a path that they cannot write, so one's own attempts come first.
+  const own = all.filter((writer) => writer.account === account);
+  const writers = own.length > 0 ? own : all;
+  if (writers.some((writer) => writer.finishedAt === 0)) return false;
+  return writers.toSorted((a, b) => a.finishedAt - b.finishedAt).at(-1)?.isSuccess ?? true;
 }

@@ -3,6 +3,7 @@ import { runsAs } from "../../core/access/person.ts";
 import { keeperDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { namedId } from "../../core/named/named.ts";
+import { isComplete } from "../../core/output/creates.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { choosePorts } from "../../core/resources/ports.ts";
@@ -26,6 +27,7 @@ import { fetchFiles } from "../files/file-lists.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { chargeFor } from "../hours/meter.ts";
 import type { Members } from "../membership/members.ts";
+import { writersOf } from "../replica/path-writers.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { fetchTypeVersion, type FetchTypeDeps, standInForLostFile } from "./fetch-type.ts";
 import { fittingVersion } from "./fitting-version.ts";
@@ -202,13 +204,7 @@ async function isCreated(
   path: string,
 ): Promise<boolean> {
   if (!(await existsFor(ports, person, path))) return false;
-  const all = replica.rows.writersOf(path);
-  // A colleague can name a path that they cannot write, so one's own attempts come first.
-  const own = all.filter(({ account }) => account === person.account);
-  const writers = own.length > 0 ? own : all;
-  if (writers.some(({ finishedAt }) => finishedAt === 0)) return false;
-  const last = writers.toSorted((a, b) => a.finishedAt - b.finishedAt).at(-1);
-  return last === undefined || last.bucket === "SUCCESS";
+  return isComplete(await writersOf(ports, replica, path), person.account);
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { type FormerWriter, formerWriter } from "../../core/output/creates.ts";
 import { newestAttempts } from "../../core/record/attempts.ts";
 import { traitsOf } from "../../core/record/kind.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -62,6 +63,8 @@ export interface Replica {
   readonly rows: TaskIndex;
   /** Removed tasks awaiting deletion, with the time that each ended (Unix milliseconds). */
   readonly removed: Map<TaskId, number>;
+  /** Those of `removed` that may have written to the path of their `creates`. */
+  readonly removedWriters: ReadonlyMap<TaskId, FormerWriter>;
   /** Tasks whose stored record is damaged. */
   readonly damaged: Set<TaskId>;
   live(id: TaskId): LiveTask | undefined;
@@ -130,6 +133,7 @@ interface State {
   readonly store: Store;
   readonly rows: TaskIndex;
   readonly removed: Map<TaskId, number>;
+  readonly removedWriters: Map<TaskId, FormerWriter>;
   readonly damaged: Set<TaskId>;
   readonly tasks: Map<TaskId, LiveTask>;
   /** Closed tasks whose records are still cached, oldest first. */
@@ -147,6 +151,7 @@ export function createReplica(store: Store, onWatch?: OnWatch): Replica {
     store,
     rows: createTaskIndex(),
     removed: new Map(),
+    removedWriters: new Map(),
     damaged: new Set(),
     tasks: new Map(),
     recent: [],
@@ -156,10 +161,11 @@ export function createReplica(store: Store, onWatch?: OnWatch): Replica {
     listeners: [],
     replaceListeners: [],
   };
-  const { rows, removed, damaged, tasks, watchers } = state;
+  const { rows, removed, removedWriters, damaged, tasks, watchers } = state;
   return {
     rows,
     removed,
+    removedWriters,
     damaged,
     live: (id) => tasks.get(id),
     liveTasks: () => tasks.values(),
@@ -184,6 +190,7 @@ export function createReplica(store: Store, onWatch?: OnWatch): Replica {
     drop(id) {
       rows.remove(id);
       removed.delete(id);
+      removedWriters.delete(id);
     },
     watch: watchers.watch,
     onPublished: (listener) => void state.listeners.push(listener),
@@ -192,7 +199,7 @@ export function createReplica(store: Store, onWatch?: OnWatch): Replica {
     renotify: () =>
       watchers.renotify(async (id) => (damaged.has(id) ? undefined : fetch(state, id))),
     reset() {
-      for (const each of [rows, removed, damaged, tasks]) each.clear();
+      for (const each of [rows, removed, removedWriters, damaged, tasks]) each.clear();
       state.recent.length = 0;
     },
   };
@@ -302,10 +309,13 @@ function publish(state: State, task: LiveTask, record: TaskRecord): void {
   watchers.notify(record);
 }
 
-function hide({ tasks, holds, rows, removed, watchers }: State, record: TaskRecord): void {
+function hide(state: State, record: TaskRecord): void {
+  const { tasks, holds, rows, removed, removedWriters, watchers } = state;
   if (!holds.has(record.id)) tasks.delete(record.id);
   rows.remove(record.id);
   removed.set(record.id, endOf(record));
+  const writer = formerWriter(record);
+  if (writer !== undefined) removedWriters.set(record.id, writer);
   watchers.notify(record);
 }
 

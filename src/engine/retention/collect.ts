@@ -15,6 +15,7 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
+import { notesAfter } from "../replica/path-writers.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isArchivedHere, archiveTask } from "./archive-task.ts";
 
@@ -163,12 +164,14 @@ async function removeAll(
   if (toDelete.length === 0) return;
   const records = toDelete.flatMap(({ record }) => record ?? []);
   for (const { id } of records) await removeFiles(deps, id);
+  const notes = await notesAfter(ports, records);
   const tombstones = new Map(records.map((record) => [record.origin, deps.gone.add(record)]));
   // A vote that overtakes the first write of a record stores a draft beside it.
   const drafts = toDelete
     .filter(({ id }) => votes.drafts.has(id))
     .map(({ id }): StoreOperation => ({ kind: "delete", table: "draft", key: id }));
-  await ports.store.write([...records.flatMap(deletions), ...drafts, ...tombstones.values()]);
+  const deleted = [...records.flatMap(deletions), ...drafts];
+  await ports.store.write([...deleted, ...notes, ...tombstones.values()]);
   for (const { id } of toDelete) {
     replica.forget(id);
     replica.drop(id);

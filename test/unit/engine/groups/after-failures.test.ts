@@ -2,7 +2,7 @@
  * Goal: a failure is never mistaken for a success, and what follows it finds what it expects.
  * Method: whole engines in virtual time. A step's command is only its label.
  */
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import { reopened } from "../../../../src/core/group/reopen.ts";
 import { createRequestOf } from "../../../../src/core/record/create-request.ts";
@@ -52,6 +52,48 @@ steps.make = { wait_for = "ready", command = "make", creates = "/x{{.DAY}}" }`;
   await at((control) => control.cancel(slow.id));
   await ended(slow);
   expect([await starts(), await starts(), await starts()]).toEqual([1, 0, 0]);
+});
+
+describe.each(["rm", "retention", "both"])("after %s", (removal) => {
+  const ends = ["failure", "timeout", "cancel", "killed keeper", "power cut"];
+  test.each(ends.flatMap((end) => [[end, "rabbit"] as const, [end, "otter"] as const]))(
+    "creates ignores what a step left at its %s, on %s",
+    async (end, next) => {
+      const names = next === "rabbit" ? alone : ["rabbit", "otter", "badger"];
+      const cluster = await startGroupCluster(names);
+      const { machines, restartAll, script, submit, ended, at, runs, age } = cluster;
+      for (const name of names) machines[name].files().pathExists = async () => runs.length > 0;
+      await restartAll();
+      script.make = { runMs: 60_000, exits: [1] };
+      const timeout = end === "timeout" ? "10s" : "1h";
+      const toml = `steps.make = { command = "make", creates = "/x", timeout = "${timeout}" }`;
+      const first = await cluster.workflow(toml, { tags: ["rabbit"] });
+      await cluster.started("make");
+      if (end === "cancel") await at((control) => control.cancel(first.id));
+      if (end === "killed keeper") machines.rabbit.keeper().kill();
+      if (end === "power cut") {
+        machines.rabbit.cutPower();
+        machines.rabbit.restorePower();
+        await cluster.start("rabbit");
+      }
+      expect((await ended(first)).state).not.toBe("SUCCESS");
+
+      let days = 0;
+      async function forget({ id }) {
+        if (removal !== "retention") await at((control) => control.remove(id, false));
+        if (removal !== "rm") await age((days += 100));
+        await restartAll();
+        await expect(cluster.find({ id })).rejects.toMatchObject({ code: "TASK_UNKNOWN" });
+      }
+      await forget(first);
+      script.make = {};
+      const second = await ended(await submit({ type: "flow", tags: [next] }));
+      expect([second.state, runs.length]).toEqual(["SUCCESS", 2]);
+      await forget(second);
+      await ended(await submit({ type: "flow", tags: [next] }));
+      expect(runs.length).toBe(2);
+    },
+  );
 });
 
 test("a sensor ends at the run's timeout, whatever the run's retries", async () => {
