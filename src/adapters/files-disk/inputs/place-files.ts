@@ -2,6 +2,7 @@ import { chmodSync, constants } from "node:fs";
 import { chmod, mkdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
+import { createIncludeFilter } from "../../../archive/include-filter.ts";
 import { copyWithHoles, setModifiedAt } from "../../../archive/write-file.ts";
 import {
   contained,
@@ -110,9 +111,11 @@ function throwFault(path: string, error: unknown): never {
 }
 
 export function findIncludes(from: string, patterns: DirectoryPlan["include"]): Promise<Placement> {
-  return matchIncludes(from, patterns, (error, path) =>
-    isAbsence(error) ? undefined : diskFault(error, path),
-  );
+  return matchIncludes(from, patterns, faultUnlessAbsent, createIncludeFilter(from));
+}
+
+function faultUnlessAbsent(error: unknown, path: string): Error | undefined {
+  return isAbsence(error) ? undefined : diskFault(error, path);
 }
 
 /** Everyone who may read an executable file may run it. */
