@@ -9,7 +9,7 @@ export function git(cwd: string, words: string) {
   // oxlint-disable-next-line node/no-process-env -- git inherits the others.
   const { GIT_DIR: _dir, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...env } = process.env;
   const args = ["-c", "core.fsmonitor=false", ...words.split(" ")];
-  return spawnSync("git", args, { cwd, env: { ...env, LC_ALL: "C" }, maxBuffer: Infinity });
+  return spawnSync("git", args, { cwd, env, maxBuffer: Infinity });
 }
 
 /** Git composes names on macOS, where the disk may not. So compare them with `normalize()`. */

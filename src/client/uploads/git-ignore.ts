@@ -1,5 +1,5 @@
-import { existsSync, realpathSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 
 import { git, listedPaths } from "../../archive/git.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -17,27 +17,37 @@ export function ignoredByGit(
 ): readonly string[] | undefined {
   const listed = git(directory, "ls-files -z --others --ignored --exclude-standard --directory");
   if (listed.error !== undefined) {
-    if (existsSync(join(directory, ".git")) || !hasGitAbove(realpathSync(directory))) return;
+    if (existsSync(join(directory, ".git")) || !isInRepository(realpathSync(directory))) return;
     throw unknownPatterns(directory, "git cannot be run");
   }
   const paths = listedPaths(listed.stdout);
   // Git also lists a directory that no pattern matches, if all of its files are listed after it.
   if (listed.status === 0 && paths.join() !== "./")
     return paths.filter((path, at) => !(path.endsWith("/") && paths[at + 1]?.startsWith(path)));
-  const complaint = String(listed.stderr).trim().replaceAll(/\s+/g, " ");
   // Git exits with the same code for every failure.
-  if (/not a git repository|invalid gitfile format/.test(complaint)) return undefined;
+  if (listed.status !== 0 && !isInRepository(realpathSync(directory))) return undefined;
   // Some versions of git fail below an ignored directory.
   if (listed.status !== 0 && git(directory, "check-ignore -q .").status !== 0)
-    throw unknownPatterns(directory, complaint);
+    throw unknownPatterns(directory, String(listed.stderr).trim().replaceAll(/\s+/g, " "));
   const message = `git ignores all of ${directory}, so only the ignore files inside it apply.`;
   onNotice?.({ kind: "warning", message });
   return undefined;
 }
 
-function hasGitAbove(path: string): boolean {
-  const parent = dirname(path);
-  return parent !== path && (existsSync(join(parent, ".git")) || hasGitAbove(parent));
+/**
+ * Searches as Git does: upwards, on one file system, and up to the first `.git` that is a file.
+ * See gitrepository-layout(5).
+ */
+function isInRepository(directory: string): boolean {
+  const place = join(directory, ".git");
+  if (statSync(place, { throwIfNoEntry: false })?.isFile()) {
+    const target = /^gitdir: (.+)/.exec(readFileSync(place, "utf8"))?.[1];
+    return target !== undefined && existsSync(resolve(directory, target, "HEAD"));
+  }
+  if (["HEAD", "objects", "refs"].every((name) => existsSync(join(place, name)))) return true;
+  const parent = dirname(directory);
+  if (parent === directory || statSync(parent).dev !== statSync(directory).dev) return false;
+  return isInRepository(parent);
 }
 
 function unknownPatterns(path: string, why: string): BlanketError {
