@@ -7,7 +7,6 @@ import { orUndefined } from "../core/errors.ts";
 import { hasNul } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
 import { bytesOf, nameOf } from "./name-bytes.ts";
-import type { Omission } from "./omissions.ts";
 
 /** The text of the link at a path of the tree. Undefined if it is no link, and null if in doubt. */
 export type LinkAt = (path: string) => string | undefined | null;
@@ -123,11 +122,6 @@ export function linksAmong(links: ReadonlyMap<string, { readonly target: string 
 function folded(path: string): string {
   const visible = path.replaceAll(/\p{Default_Ignorable_Code_Point}/gu, "");
   return visible.normalize("NFD").toLowerCase().toUpperCase().normalize("NFD");
-}
-
-/** Not a loss: the reason gives the target, which is all that a link contains. */
-export function outerLink(target: string): Omit<Omission, "path"> {
-  return { reason: `it is ${outerLinkText(target)}`, isLoss: false };
 }
 
 export function outerLinkText(target: string): string {

@@ -7,10 +7,12 @@ export interface Omission {
   /** For display: bytes that are not UTF-8 appear as `\xe9`. */
   readonly path: string;
   readonly reason: string;
-  /** False if it has no content of its own, like a socket or a link to another directory tree. */
+  /** False if it has no content of its own, like a socket, or if the user does not want it. */
   readonly isLoss: boolean;
   /** Set if the file is a log that has a marker line in place of these bytes. */
   readonly cut?: { readonly from: number; readonly to: number };
+  /** It is a symbolic link. The reason gives its target. */
+  readonly isLink?: true;
 }
 
 export interface Omissions {
@@ -45,10 +47,10 @@ export function createOmissionList(): OmissionList {
   let count = 0;
   let lost = 0;
 
-  function name({ path, reason, isLoss, cut }: Omission): void {
-    const list = isLoss ? losses : others;
+  function name({ path, reason, ...kind }: Omission): void {
+    const list = kind.isLoss ? losses : others;
     if (list.length >= limits.omissionsNamedMax) return;
-    list.push({ path: shortened(path), reason: shortened(reason), isLoss, ...(cut && { cut }) });
+    list.push({ path: shortened(path), reason: shortened(reason), ...kind });
   }
 
   return {
@@ -64,6 +66,11 @@ export function createOmissionList(): OmissionList {
     },
     result: () => (count === 0 ? undefined : { count, lost, named: [...losses, ...others] }),
   };
+}
+
+/** How many of the losses are known to be symbolic links. */
+export function lostLinks({ named }: Omissions): number {
+  return named.filter(({ isLoss, isLink }) => isLoss && isLink).length;
 }
 
 function shortened(text: string): string {

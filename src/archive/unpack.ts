@@ -1,6 +1,7 @@
 import {
   chmodSync,
   closeSync,
+  existsSync,
   linkSync,
   lstatSync,
   mkdirSync,
@@ -12,8 +13,9 @@ import { join, posix, resolve } from "node:path";
 import { BlanketError, errnoOf, orUndefined } from "../core/errors.ts";
 import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
+import { markersAbove } from "../core/output/exclude.ts";
 import type { Dated } from "./entry.ts";
-import { climbs, type LinkAt, linksAmong, outerLink, resolveLink } from "./inner-link.ts";
+import { climbs, type LinkAt, linksAmong, outerLinkText, resolveLink } from "./inner-link.ts";
 import { innerPath, whyMisnamed, whyUnsavable } from "./local-name.ts";
 import { bytesOf } from "./name-bytes.ts";
 import { createOmissionList, type Omission, type Omissions } from "./omissions.ts";
@@ -282,15 +284,21 @@ async function makeLinks(
 
   async function makeLink(path: string, link: Link): Promise<Problem> {
     const target = resolveIn(state, path, link, linkAt)?.target;
-    if (target === undefined) return outerLink(link.target);
+    if (target === undefined) return missingLink(state, path, outerLinkText(link.target));
     const why = writeLink(state, path, { ...link, target });
-    if (why !== undefined) return { reason: `it is a link to ${target}, ${why}`, isLoss: false };
+    if (why !== undefined) return missingLink(state, path, `a link to ${target}, ${why}`);
     made.set(path, target);
     return undefined;
   }
 
   for (const link of queue.toSorted((a, b) => a.hops - b.hops))
     await attempt(link.path, makeLink(link.path, link));
+}
+
+/** A virtual environment works only where it was made, with or without its links. */
+function missingLink(state: State, path: string, what: string): Problem {
+  const isLoss = !markersAbove(path).some((marker) => existsSync(placeOf(state, marker)));
+  return { reason: `it is ${what}`, isLoss, isLink: true };
 }
 
 function resolveIn({ directory, topOf }: State, path: string, { target }: Link, linkAt: LinkAt) {

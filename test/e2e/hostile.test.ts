@@ -160,7 +160,7 @@ describe("what a task leaves", () => {
     }
     const got = join(await tempDirectory(), "got");
     expect(await cli.blanket("get", id, got)).toMatchObject({
-      code: 0,
+      code: 1,
       err: expect.stringContaining(`left out up: it is a link to ${place}, outside the directory`),
     });
     expect(["link", "up"].filter((name) => existsSync(join(got, name)))).toEqual([]);

@@ -12,6 +12,7 @@ class Difference:
     reason: str
     # What Python leaves instead. None means that the path is absent.
     paths: dict[str, str | None]
+    fails: bool = False
 
 
 @dataclass
@@ -29,6 +30,13 @@ class Scenario:
     changed: bool = False
     exclude: tuple[str, ...] = ()
     runs: int = 1
+    # The range of an array, for each run.
+    arrays: tuple[str, ...] = ()
+    checkpoint: str | None = None
+    # Runs before each later run. It may print the project's new path.
+    between: str = ""
+    # The last download fails, because a result is not where it belongs.
+    fails: bool = False
     # Must succeed at the end.
     check: str = ""
     # Words that the messages must have.
@@ -41,6 +49,7 @@ COMMIT = "put task a; git commit -qam task"
 COMMITTED = {"a": "task", "a.~1~": "v1", "b": "v1", ".git": "task one"}
 UNCHANGED = {"a": "v1", "b": "v1", ".git": "one"}
 WITH_GIT = [".", ".git"]
+EARLIER = "out/.earlier.~1~"
 BACKUPS = "Python keeps a backup of every file that it replaces"
 NO_RECORD = "Python keeps no record of its downloads to another directory"
 
@@ -68,6 +77,7 @@ SCENARIOS = [
         user="put mine a; put v2 alike",
         expected={"a": "mine", "a.~task~": "task", "alike": "v2"},
         told=("conflict",),
+        fails=True,
     ),
     Scenario(
         "both create a file",
@@ -77,6 +87,7 @@ SCENARIOS = [
         expected={"a": "v1", "new": "mine", "new.~task~": "task"}
         | {"d/new": "mine", "d/new.~task~": "task"},
         told=("conflict",),
+        fails=True,
     ),
     Scenario(
         "the user deletes what the task writes to",
@@ -85,6 +96,7 @@ SCENARIOS = [
         user="rm -r a d",
         expected={"a.~task~": "task", "d/new": "task"},
         told=("conflict",),
+        fails=True,
     ),
     Scenario(
         "the task touches inputs",
@@ -107,6 +119,7 @@ SCENARIOS = [
         user="put mine edited/old",
         expected={"a/new": "task", "a.~1~": "v1", "d": "task", "d.~1~/old": "v1"}
         | {"edited/old": "mine", "edited.~task~": "task"},
+        fails=True,
     ),
     Scenario(
         "the task writes files that were not sent",
@@ -118,6 +131,7 @@ SCENARIOS = [
         | {"src/ignored": "v1", "src/ignored.~task~": "task"}
         | {"outside": "task", "outside.~1~": "mine"},
         told=("conflict: the task did not get your",),
+        fails=True,
     ),
     Scenario(
         "the task writes files that Git kept here",
@@ -127,6 +141,7 @@ SCENARIOS = [
         | {".gitignore": "runs/", "runs/model": "101", "runs/model.~task~": "1", "runs/new": "1"}
         | {".env": "key", ".env.~task~": "1", "d/.env": "key", "d.~task~": "1"},
         told=("conflict: the task did not get your", "not sending .env, .git/, d/.env, runs/"),
+        fails=True,
     ),
     Scenario(
         "ignored results are the next run's inputs",
@@ -142,6 +157,76 @@ SCENARIOS = [
         files=[".", "runs"],
         task="put 102 runs/model",
         expected=UNCHANGED | {".gitignore": "runs/", "runs/model": "102", "runs/model.~1~": "101"},
+    ),
+    Scenario(
+        "a declared checkpoint from local training is an input",
+        before=f"{REPOSITORY}; put runs/ .gitignore; put 101 runs/model; put mine runs/notes",
+        checkpoint="runs/model",
+        task="test ! -e runs/notes; put $(($(cat runs/model) + 1)) runs/model",
+        expected=UNCHANGED
+        | {".gitignore": "runs/", "runs/notes": "mine"}
+        | {"runs/model": "102", "runs/model.~1~": "101"},
+    ),
+    *(
+        Scenario(
+            f"ignored results are inputs after {name}",
+            before="put model .gitignore; put v1 a",
+            task="put $(cat model || :)$RUN model",
+            runs=3,
+            between=between,
+            expected={".gitignore": "model", "a": "v1", "model": "123"},
+            in_python=Difference(BACKUPS, {"model.~1~": "1", "model.~2~": "12"}),
+        )
+        for name, between in {
+            "a rename": 'rm blanket.std*; mv "$PWD" "$PWD-2"; echo "$PWD-2"',
+            "a move to another disk": 'cp -a "$PWD" "$PWD-2"; rm -r "$PWD"; echo "$PWD-2"',
+        }.items()
+    ),
+    Scenario(
+        "a cache that Git ignores is no conflict",
+        before="put __pycache__/ .gitignore; put v1 a; put mine __pycache__/a.pyc",
+        task="put task __pycache__/a.pyc",
+        expected={".gitignore": "__pycache__/", "a": "v1", "__pycache__/a.pyc": "mine"},
+    ),
+    Scenario(
+        "a result is a link to the outside",
+        before="put v1 a",
+        task="ln -s /bin/sh model",
+        expected={"a": "v1"},
+        told=("model: it is a link to /bin/sh",),
+        fails=True,
+    ),
+    Scenario(
+        "a virtual environment has a link to the outside",
+        before="true",
+        files=[],
+        task="put task env/pyvenv.cfg; mkdir env/bin; ln -s /bin/sh env/bin/python",
+        get="out",
+        expected={"out/env/pyvenv.cfg": "task", "out/env/bin/": ""},
+    ),
+    Scenario(
+        "a smaller array follows a larger one",
+        before="put mine out/notes out/4/notes",
+        files=[],
+        task='put $RUN score; test $RUN = 3 || put old "only$BLANKET_INDEX"',
+        get="out",
+        runs=3,
+        arrays=("1,3,4", "1,3,4", "1"),
+        expected={"out/notes": "mine", "out/4/notes": "mine", "out/1/score": "3"}
+        | {"out/1/score.~1~": "1", "out/1/score.~2~": "2", f"{EARLIER}/1/only1": "old"}
+        | {f"{EARLIER}/3/score": "2", f"{EARLIER}/3/score.~1~": "1", f"{EARLIER}/3/only3": "old"}
+        | {f"{EARLIER}/4/score": "2", f"{EARLIER}/4/score.~1~": "1", f"{EARLIER}/4/only4": "old"},
+        told=(".earlier.~1~",),
+    ),
+    Scenario(
+        "an array follows a single task",
+        before="true",
+        files=[],
+        task="put $RUN 2/score",
+        get="out",
+        runs=2,
+        arrays=("", "1"),
+        expected={"out/2/score": "1", "out/1/2/score": "2"},
     ),
     Scenario(
         "a second run in place",
@@ -230,6 +315,7 @@ SCENARIOS = [
         user="git commit -qm mine --allow-empty",
         expected=COMMITTED | {".git": "mine one"},
         told=(".git",),
+        fails=True,
     ),
     Scenario(
         "the task makes a new repository",
@@ -238,6 +324,7 @@ SCENARIOS = [
         task="rm -rf .git; git init -q",
         expected=UNCHANGED,
         told=(".git",),
+        fails=True,
     ),
     Scenario(
         "the task damages a Git object",
@@ -246,6 +333,7 @@ SCENARIOS = [
         task="object=$(find .git/objects -type f | head -n 1); chmod u+w $object; : >$object",
         expected=UNCHANGED,
         told=(".git/objects",),
+        fails=True,
     ),
     Scenario(
         "only the changes of a task that commits",
@@ -254,7 +342,7 @@ SCENARIOS = [
         task=COMMIT,
         changed=True,
         expected=COMMITTED,
-        in_python=Difference("Python warns, and makes no second download", {".git": "one"}),
+        in_python=Difference("Python makes no second download", {".git": "one"}, True),
     ),
     Scenario(
         "virtual environments in the uploaded directory",
@@ -283,6 +371,6 @@ SCENARIOS = [
         get="out",
         runs=2,
         expected=UNCHANGED | {"out/a": "v1", "out/b": "v1", "out/.git": "run2 one"},
-        in_python=Difference(NO_RECORD, {"out/.git": "run1 one"}),
+        in_python=Difference(NO_RECORD, {"out/.git": "run1 one"}, True),
     ),
 ]

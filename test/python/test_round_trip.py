@@ -8,6 +8,7 @@ import random
 import subprocess
 import tarfile
 import time
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -136,7 +137,9 @@ def test_a_named_path_overrides_a_link_and_a_download_keeps_that_link(client, mo
     os.symlink("../elsewhere", "data")
     with pytest.raises(BlanketError, match=r'files=\["\.", "data"\]'):
         client.run("true", files=".")
-    client.run("cp data/a data/b", files=[".", "data"]).wait().download(".")
+    task = client.run("cp data/a data/b", files=[".", "data"]).wait()
+    with pytest.raises(BlanketError, match=r"data\.~task-1~"):
+        task.download(".")
     assert os.readlink("data") == "../elsewhere" and os.listdir("data") == ["a"]
     assert os.listdir("data.~task-1~") == ["b"]
 
@@ -202,7 +205,7 @@ def test_windows_saves_what_it_can_and_reports_the_rest(monkeypatch):
 
     monkeypatch.setattr(os, "symlink", refuse)
     omissions = saved({"link": "a", "a": 1}, is_windows=True)
-    assert (left_out(omissions), omissions["lost"]) == ({"link"}, 0) and os.path.exists("out/a")
+    assert (left_out(omissions), omissions["lost"]) == ({"link"}, 1) and os.path.exists("out/a")
 
 
 def test_the_backup_of_a_long_name_is_shortened():
@@ -225,17 +228,18 @@ def either_node(request, client, monkeypatch):
     return client
 
 
-def test_a_task_found_by_id_keeps_later_edits(either_node, caplog):
+def test_a_task_found_by_id_keeps_later_edits(either_node):
     write(dict.fromkeys(["edited", "both", "theirs", "same"], "v1"))
     task = either_node.run("printf task | tee both theirs new prog", files=".").wait()
     write(dict.fromkeys(["edited", "both", "new"], "mine"))
-    either_node.task(task.id).download(".")
+    with pytest.raises(BlanketError) as raised:
+        either_node.task(task.id).download(".")
     assert texts() == {
         **dict.fromkeys(["edited", "both", "new"], "mine"),
         **dict.fromkeys(["both.~task-1~", "new.~task-1~", "theirs", "prog"], "task"),
-        **dict.fromkeys(["edited.~task-1~", "theirs.~1~", "same"], "v1"),
+        **dict.fromkeys(["theirs.~1~", "same"], "v1"),
     }
-    assert caplog.text.count("conflict") == 3
+    assert len(raised.value.details["conflicts"]) == 2
     assert os.path.getmtime("prog") < os.path.getmtime("edited")
 
 
@@ -245,7 +249,25 @@ def test_an_edit_is_kept_if_the_nodes_clock_is_ahead(client):
     task.fields["createdAt"] = "2999-01-01T00:00:00.000Z"
     write({"a": "mine"})
     task.download(".")
-    assert texts() == {"a": "mine", "a.~task-1~": "v1"}
+    assert texts() == {"a": "mine"}
+
+
+@pytest.mark.parametrize("place", [".", "elsewhere"])
+def test_a_task_found_by_id_replaces_nothing_that_was_left_out(client, monkeypatch, place):
+    unsent = {"p/runs/model": "101", "p/.env": "key", "p/notes": "mine"}
+    write(unsent | {"p/.gitignore": "runs/\nsent", "p/.blanketignore": "notes", "p/sent": "v1"})
+    sh("git init -q p; mkdir p/elsewhere")
+    project = Path("p").resolve()
+    monkeypatch.chdir(project)
+    task = client.run("mkdir runs; printf 1 | tee runs/model .env notes sent", files=[".", "sent"])
+    monkeypatch.chdir(place)
+    with pytest.raises(BlanketError, match="did not get your"):
+        client.task(task.id).wait().download(project)
+    monkeypatch.chdir(project.parent)
+    saved = {f"{path}.~task-1~": "1" for path in unsent}
+    assert (unsent | saved | {"p/sent": "1"}).items() <= {
+        str(path): path.read_text() for path in Path("p").rglob("*") if path.is_file()
+    }.items()
 
 
 def test_the_result_of_another_download_is_no_edit(client, monkeypatch, tmp_path_factory):
@@ -271,7 +293,10 @@ def test_results_do_not_nest_however_the_task_is_found(either_node, caplog, opti
 
 def test_a_new_repository_does_not_erase_the_users(either_node):
     sh(f"git init -q; {GIT} commit -qm one --allow-empty")
-    either_node.run("rm -rf .git; git init -q", files=[".", ".git"]).wait().download(".")
+    task = either_node.run("rm -rf .git; git init -q", files=[".", ".git"]).wait()
+    # Without times, the user's repository is kept under another name instead.
+    with suppress(BlanketError):
+        task.download(".")
     assert sh("for one in .git*; do git --git-dir $one log --all --format=%s; done") == "one\n"
 
 
@@ -300,8 +325,9 @@ def test_a_repository_is_updated_whole_or_not_at_all(client, caplog):
     task = client.run(
         f"echo v2 > a; {GIT} commit -qam task; {GIT} gc -q", files=[".", ".git"]
     ).wait()
-    client.task(task.id).download(".")
-    task.download(".", changed=True)
+    for one, changed in ((client.task(task.id), False), (task, True)):
+        with pytest.raises(BlanketError, match="did not update"):
+            one.download(".", changed=changed)
     assert sh("git fsck && git log --all --format=%s") == "one\n"
     caplog.clear()
     for _ in range(2):

@@ -5,6 +5,7 @@ import os
 import re
 import shlex
 import subprocess
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
@@ -36,17 +37,20 @@ def entries_in(directory):
             yield name, " ".join(sh("git fsck >&2; git log --all --format=%s", directory).split())
         elif path.is_dir():
             yield from list(entries_in(path)) or [(f"{name}/", "")]
-        elif not path.name.startswith("blanket.std"):
+        elif not path.name.startswith(("blanket.std", "items.tsv", "blanket.items.csv")):
             yield name + ("*" if os.access(path, os.X_OK) else ""), path.read_text()
 
 
 def runs_of(scenario):
     """The nodes are on this machine, so the task itself can play the user at the right moment."""
     sh(scenario.before)
-    user = f"(cd {shlex.quote(os.getcwd())}\n{scenario.user})"
     for run in range(1, scenario.runs + 1):
+        if run > 1:
+            os.chdir(sh(scenario.between).strip() or ".")
+        user = f"(cd {shlex.quote(os.getcwd())}\n{scenario.user})"
         command = f"{PRELUDE}RUN={run}\n{user}\n{scenario.task}"
-        yield command, scenario.get.replace("$RUN", str(run))
+        array = scenario.arrays[run - 1] if scenario.arrays else ""
+        yield command, scenario.get.replace("$RUN", str(run)), array, run == scenario.runs
 
 
 def judge(scenario, expected, messages):
@@ -62,20 +66,30 @@ def test_cli(scenario):
     flags += [f"--exclude={pattern}" for pattern in scenario.exclude]
     if scenario.changed:
         flags.append("--changed")
-    for command, directory in runs_of(scenario):
-        words = [BLANKET, "run", *flags, "--get", directory, "--", command]
+    if scenario.checkpoint:
+        flags.append(f"--checkpoint={scenario.checkpoint}")
+    for command, directory, array, is_last in runs_of(scenario):
+        group = ["--array", array] if array else []
+        words = [BLANKET, "run", *flags, *group, "--get", directory, "--", command]
         ended = subprocess.run(words, capture_output=True, text=True)
-        assert ended.returncode == 0, ended.stderr
+        assert ended.returncode == int(is_last and scenario.fails), ended.stderr
     judge(scenario, scenario.expected, ended.stderr)
 
 
 @each_scenario
 def test_python(scenario, client, caplog):
-    for command, directory in runs_of(scenario):
-        task = client.run(command, files=scenario.files).wait()
-        task.download(directory, changed=scenario.changed, exclude=scenario.exclude)
+    fails = scenario.fails or (scenario.in_python and scenario.in_python.fails)
+    for command, directory, array, is_last in runs_of(scenario):
+        options = {"array": {"range": array}} if array else {}
+        task = client.run(
+            command, files=scenario.files, checkpoint_paths=scenario.checkpoint, **options
+        ).wait()
+        with pytest.raises(BlanketError) if fails and is_last else nullcontext() as raised:
+            task.download(directory, changed=scenario.changed, exclude=scenario.exclude)
+    assert not raised or raised.value.code == "DOWNLOAD_FAILED"
+    messages = caplog.text + (str(raised.value) if raised else "")
     tree = scenario.expected | (scenario.in_python.paths if scenario.in_python else {})
-    judge(scenario, {path: text for path, text in tree.items() if text is not None}, caplog.text)
+    judge(scenario, {path: text for path, text in tree.items() if text is not None}, messages)
 
 
 UPLOADS = tomllib.loads((Path(__file__).parents[1] / "support/upload-scenarios.toml").read_text())
@@ -96,6 +110,8 @@ def test_upload(case, client, caplog, monkeypatch, tmp_path):
     options = {
         "files": {path: to or path for path, _, to in words},
         "gitignore": case.get("gitignore"),
+        "checkpoint_paths": case.get("checkpoints"),
+        "outputs": case.get("outputs"),
     }
     if case.get("refused"):
         with pytest.raises(BlanketError) as refusal:
@@ -132,3 +148,28 @@ def test_both_clients_send_the_ignored_results_of_the_other(client):
         )
         client.run("echo python >>model", files=".").wait().download(".")
     assert Path("model").read_text().split() == ["cli", "python"] * 2
+
+
+def test_both_clients_recognize_a_directory_that_the_other_wrote_before_it_moved(client):
+    sh("put x p/a; put model p/.gitignore")
+    os.chdir("p")
+    for number in range(2):
+        words = [BLANKET, "run", "-f", ".", "--get", ".", "--", "echo cli >>model"]
+        subprocess.run(words, check=True)
+        os.rename(os.getcwd(), f"../q{number}")
+        client.run("echo python >>model", files=".").wait().download(".")
+        os.rename(os.getcwd(), "../p")
+    assert Path("model").read_text().split() == ["cli", "python"] * 2
+
+
+def test_the_paths_that_a_type_names_are_sent(client):
+    sh("put x p/a p/ckpt/last p/data/1.fq p/key; put $'ckpt\\ndata\\nkey' p/.gitignore")
+    Path("named.toml").write_text(f"""
+        steps.list = {{ command = {json.dumps(LIST)}, checkpoint_paths = ["ckpt/"] }}
+        steps.other = {{ command = "true", uses = ["data/"] }}""")
+    subprocess.run([BLANKET, "apply", "named.toml"], check=True)
+    os.chdir("p")
+    for type in ("named", "../named.toml"):
+        cli = subprocess.check_output([BLANKET, "submit", type, "-f", ".", "--follow"], text=True)
+        for listed in (cli, client.submit(type, files=".").wait().logs()):
+            assert set(re.findall(r"ckpt/last|data/1.fq|key", listed)) == {"ckpt/last", "data/1.fq"}

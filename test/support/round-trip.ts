@@ -90,7 +90,7 @@ export async function createRoundTrip(contents: Readonly<Record<string, string>>
     const finish = () =>
       saveResults(
         { client, save, signal: new AbortController().signal },
-        { id: "0e4f61d2", directory, origins: origins(), changed },
+        { id: "0e4f61d2", isGroup: false, directory, origins: origins(), changed },
       );
     return { task, finish, notices, inputs: [...origins().inputs.keys()].toSorted() };
   }

@@ -2,15 +2,15 @@ import type { Stats } from "node:fs";
 import { join } from "node:path";
 
 import { accessOf, closedBitsOf, type ArchiveEntry } from "../../archive/entry.ts";
-import { innerLinkTarget, outerLink } from "../../archive/inner-link.ts";
+import { innerLinkTarget, outerLinkText } from "../../archive/inner-link.ts";
 import type { Omission } from "../../archive/omissions.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { logOrderName } from "../../core/log/order.ts";
-import { type ExclusionCause, omissionOf } from "../../core/output/exclude.ts";
+import { type ExclusionCause, markersAbove, omissionOf } from "../../core/output/exclude.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { isReservedPath } from "../../core/output/upload-path.ts";
-import type { WhyExcluded } from "./exclusions.ts";
+import { hasAny, type WhyExcluded } from "./exclusions.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { hasHole, isHoleMark } from "./log-holes.ts";
 import { packedFile } from "./log-reading.ts";
@@ -116,7 +116,9 @@ async function entryOf(
   const given = await tree.at(path, linkTarget);
   const target = innerLinkTarget(tree.root, path, given, tree.linkAt);
   if (target !== undefined) return { kind: "link", path, target, modifiedAt };
-  omit({ path, ...outerLink(given) });
+  // A virtual environment links to its machine's interpreter, and works nowhere else anyway.
+  const isLoss = !(await hasAny(tree, markersAbove(path)));
+  omit({ path, reason: `it is ${outerLinkText(given)}`, isLoss, isLink: true });
   return undefined;
 }
 

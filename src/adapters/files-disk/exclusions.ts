@@ -18,9 +18,12 @@ export function exclusionsOf(tree: TaskTree, filter: ArchiveFilter): WhyExcluded
     if (matches(path, found.isDirectory())) return "pattern";
     if (filter.environments !== false || !found.isDirectory() || !isExcludable(path))
       return undefined;
-    for (const marker of environmentMarkers) {
-      if (await ifAccessible(tree.root, tree.lstat(`${path}/${marker}`))) return "environment";
-    }
-    return undefined;
+    const markers = environmentMarkers.map((marker) => `${path}/${marker}`);
+    return (await hasAny(tree, markers)) ? "environment" : undefined;
   };
+}
+
+export async function hasAny(tree: TaskTree, paths: readonly string[]): Promise<boolean> {
+  for (const path of paths) if (await ifAccessible(tree.root, tree.lstat(path))) return true;
+  return false;
 }

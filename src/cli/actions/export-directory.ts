@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { open, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 
+import { lostLinks } from "../../archive/omissions.ts";
 import { readLines } from "../../archive/read-lines.ts";
 import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
@@ -153,7 +154,9 @@ async function saveAttempts(
       archives += 1;
       const omissions = watch.result();
       sayOmissions(attempt === newest ? shortId(id) : `${shortId(id)}@${attempt}`, omissions);
-      if (omissions !== undefined && omissions.lost > 0) reason ??= lossText(omissions);
+      // The tarball lists the target of a link, and what that leads to is no part of the task.
+      if (omissions !== undefined && omissions.lost > lostLinks(omissions))
+        reason ??= lossText(omissions);
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
       // The task or its files were deleted after the listing. That is not an export failure.

@@ -7,9 +7,10 @@ import type { Client } from "../../client/client.ts";
 import type { Wanted } from "../../client/files/download.ts";
 import { lookAt } from "../../client/files/local-tree.ts";
 import { isArchiveName } from "../../client/files/save-archive.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { countText, firstNames } from "../../present/count.ts";
+import { counted, countText, firstNames } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
@@ -48,7 +49,10 @@ export function checkResultDirectory(directory: string): void {
   }
 }
 
-/** Downloads an ended task's directory for `--get`. Reports on stderr, because stdout is taken. */
+/**
+ * Downloads an ended task's directory for `--get`. Reports on stderr, because stdout is taken.
+ * @throws DOWNLOAD_FAILED also if a result is missing, or was saved under another name
+ */
 export async function getResults(
   client: Client,
   task: TaskView,
@@ -61,13 +65,12 @@ export async function getResults(
   const filter = { exclude, environments: !origins.isSource };
   const save = (place: string, wanted: Wanted) =>
     saveShown(client, task, place, { ...wanted, ...filter });
+  const saving = { id, isGroup: task.group !== null, directory, origins, changed };
   const saved = await untilStopped(client, (signal) =>
-    saveResults({ client, save, signal }, { id, directory, origins, changed }).catch(
-      (error: unknown) => {
-        if (signal.aborted) sayNotSaved(id, directory);
-        throw error;
-      },
-    ),
+    saveResults({ client, save, signal }, saving).catch((error: unknown) => {
+      if (signal.aborted) sayNotSaved(id, directory);
+      throw error;
+    }),
   );
   const { downloaded, others, hadRecord } = saved;
   if (!quiet) say(savedSentence(id, directory, downloaded));
@@ -76,6 +79,19 @@ export async function getResults(
   if (others > 0 && !hadRecord && origins.inPlace.size === 0 && !quiet && !changed)
     say(`${directory} also contains files that are not from this task`);
   reportOmissions(shortId(id), downloaded.omissions);
+  refuseConflicts(saved, shortId(id), directory);
+}
+
+function refuseConflicts({ conflicts, unapplied, unsent }: Saved, id: string, directory: string) {
+  const count = conflicts.length + unapplied.length;
+  if (count === 0) return;
+  const advice = [
+    conflicts.length > 0 && `compare each NAME.~task-${id}~ with NAME, and keep the one you want`,
+    unapplied.length > 0 && `\`blanket get ${id}\` saves the task's repository`,
+    unsent.size > 0 && "next time, send such a file with -f, or delete it before the run",
+  ];
+  const message = `${counted(count, "result")} of ${id} could not be put in place in ${directory}; ${advice.filter(Boolean).join("; ")}.`;
+  throw new BlanketError("DOWNLOAD_FAILED", message, { conflicts, unapplied });
 }
 
 function* remarksOf({ edited, deleted, environments }: Saved): Generator<string> {
@@ -87,7 +103,7 @@ function* remarksOf({ edited, deleted, environments }: Saved): Generator<string>
 
 /** The user's own files come first, and repositories after them. */
 function* warningsOf(saved: Saved, id: string, directory: string): Generator<string> {
-  const { conflicts, backups, unapplied, leftovers } = saved;
+  const { conflicts, backups, unapplied, leftovers, setAside } = saved;
   const at = (path: string) => posix.join(withSlashes(directory), path);
   const inOrder = (paths: readonly string[]) =>
     paths.toSorted((a, b) => Number(isRepository(a)) - Number(isRepository(b))).map(at);
@@ -104,6 +120,8 @@ function* warningsOf(saved: Saved, id: string, directory: string): Generator<str
   for (const [cause, repositories] of Map.groupBy(unapplied, (one) => one.cause))
     yield `conflict: the task's changes to ${listed(repositories.map(({ path }) => at(path)))} were not applied, because ${whyUnapplied[cause]}; get them with \`blanket get ${id}\``;
   if (backups.length > 0) yield `kept the replaced files as ${listed(inOrder(backups))}`;
+  if (setAside !== undefined)
+    yield `moved what an earlier group left in ${listed(setAside.names.map(at))} to ${at(setAside.place)}`;
   if (leftovers.length > 0) yield `left from earlier runs: ${listed(inOrder(leftovers))}`;
 }
 

@@ -34,7 +34,7 @@ export async function saveRecorded(
   wanted: Wanted,
 ): Promise<Downloaded> {
   const save = () => saveShown(client, task, directory, wanted);
-  const saved = await untilStopped(client, () => recorded(directory, save));
+  const saved = await untilStopped(client, () => recorded(directory, task, save));
   for (const line of environmentNotices(directory)) say(harmless(line));
   return saved;
 }

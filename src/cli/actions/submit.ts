@@ -36,7 +36,7 @@ export const reportFlags = {
     kind: "text",
     value: "DIR",
     summary:
-      "Like --wait, and then download the task's directory to DIR, also if the task fails. A group gets a folder for each member. A replaced file is kept as NAME.~N~, unless it is an earlier result of `--get .`. Your edits to inputs are never undone.",
+      "Like --wait, and then download the task's directory to DIR, also if the task fails. A group gets a folder for each member. A replaced file is kept as NAME.~N~, unless it is an earlier result of `--get .`. Your edits to inputs are never undone. Exit with code 1 if a result is left out or saved under another name.",
   },
   changed: {
     kind: "switch",

@@ -13,7 +13,7 @@ import { harmless } from "../../present/harmless.ts";
 import { usage } from "../flags/read-flag.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
-import { rememberUploads } from "../type-file/resend.ts";
+import { rememberUploads, sentDocuments } from "../type-file/resend.ts";
 import { type TerminalObserver, observed } from "./transfer-progress.ts";
 
 export type UploadFlags = Pick<UploadOptions, "get" | "gitignore" | "sent" | "onScanned"> & {
@@ -48,8 +48,9 @@ export async function withUploads<T>(
   const { get, sent, onScanned } = flags;
   const gitignore = readGitignore(flags);
   rememberUploads(flags.file, gitignore);
+  const options = { get, gitignore, sent, onScanned, typeFiles: sentDocuments() };
   const upload = (given: readonly UploadFile[]) =>
-    observed("", (observer) => send(given, { ...observer, get, gitignore, sent, onScanned }));
+    observed("", (observer) => send(given, { ...observer, ...options }));
 
   const files = [...readUploads(flags.file), ...extra];
   if (flags.stdin !== true) return upload(files);

@@ -94,9 +94,11 @@ export class Retry extends Command {
     };
     const client = connect(flags);
     const fromFile = await createFileRetry(client, args.id, flags.file);
+    const declared = async () =>
+      (await import("../uploads/declared.ts")).declaredByRetried(client, fromFile.ids, changes);
     // One upload serves all tasks.
     const tasks = await withUploads(flags, (given, options) =>
-      withFiles(client, given, options, (fields) => {
+      withFiles(client, given, { ...options, declared }, (fields) => {
         options.end();
         return retryAll(fromFile, flags, { ...changes, ...fields });
       }),

@@ -42,18 +42,19 @@ export interface Destination {
   adopt(path: string): void;
 }
 
-/** `mark` is the part of a conflict's name that tells the task. */
+/** `mark` is the part of a conflict's name that tells the task. `group` is its id, if it is one. */
 export function createDestination(
   directory: string,
   staging: string,
   record: DownloadRecord,
   mark: string,
+  group?: string,
 ): Destination {
   const present = new Set<string>();
   const backups: string[] = [];
   const conflicts: { path: string; saved: string }[] = [];
   const at = (path: string) => `${directory}/${path}`;
-  const { move, restamp, adopt } = createRecorder(directory, staging, record, present);
+  const { move, restamp, adopt } = createRecorder(directory, staging, record, present, group);
 
   function saveBeside(path: string): void {
     const saved = freeName(directory, path, (n) => (n === 1 ? `.~${mark}~` : `.~${mark}-${n}~`));
@@ -106,8 +107,9 @@ function createRecorder(
   staging: string,
   record: DownloadRecord,
   present: Set<string>,
+  group: string | undefined,
 ) {
-  const describe = createDescribe();
+  const describe = createDescribe(group);
 
   /** Notes a file's new change time, unless the user has already written to it. */
   function restamp(path: string, modifiedAt: number): void {
@@ -159,7 +161,7 @@ function moveIfFree(from: string, to: string, found: Stats): boolean {
   return true;
 }
 
-function freeName(directory: string, path: string, suffixOf: (n: number) => string): string {
+export function freeName(directory: string, path: string, suffixOf: (n: number) => string): string {
   for (let number = 1; ; number += 1) {
     const suffix = suffixOf(number);
     const name = shortened(posix.basename(path), partBytesMax - suffix.length) + suffix;

@@ -9,11 +9,13 @@ import { createOmissionList } from "../../archive/omissions.ts";
 import type { Downloaded } from "../../client/files/download.ts";
 import { excludableIn, markerOf, measureTree } from "../../client/files/environments.ts";
 import { lookAt } from "../../client/files/local-tree.ts";
-import { type Exclusion, type ExclusionCause, omissionOf } from "../../core/output/exclude.ts";
+import {
+  type Exclusion,
+  type ExclusionCause,
+  omissionOf,
+  partsAtTop,
+} from "../../core/output/exclude.ts";
 import type { Destination } from "./destination.ts";
-
-/** After `python -m venv .`, these stand among the results. */
-const partsAtTop = new Set(["bin", "conda-meta", "include", "lib", "lib64", "pyvenv.cfg"]);
 
 /**
  * Removes from staging all that would change an environment of the user's. With `isSource`, it also

@@ -10,7 +10,12 @@ import { isAsWritten } from "../../client/files/download-record.ts";
 import { repositoryOf } from "../../client/files/git-files.ts";
 import { lookAt, namesIn, stagingPrefix } from "../../client/files/local-tree.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
-import { type Change, mergeAction, type Versions } from "../../core/output/merge-action.ts";
+import {
+  type Change,
+  isInCache,
+  mergeAction,
+  type Versions,
+} from "../../core/output/merge-action.ts";
 import { isReservedPath } from "../../core/output/upload-path.ts";
 import type { Destination } from "./destination.ts";
 import type { LocalCopies } from "./local-copies.ts";
@@ -196,7 +201,7 @@ async function mergeOne(
     case "back-up":
       return destination.replace(path);
     case "conflict":
-      return destination.saveBeside(path);
+      return isInCache(path) ? undefined : destination.saveBeside(path);
   }
 }
 

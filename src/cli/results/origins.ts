@@ -111,7 +111,8 @@ function unsentMatcher(trees: Sources["trees"], inputs: ReadonlyMap<string, Inpu
     (!inputs.has(path) && [path, ...directoriesAbove(path)].some((one) => unsent.has(one)));
 }
 
-function directoriesAbove(path: string): readonly string[] {
+/** Outermost first. */
+export function directoriesAbove(path: string): readonly string[] {
   const names = path.split("/");
   return names.slice(1).map((_, at) => names.slice(0, at + 1).join("/"));
 }
@@ -123,7 +124,7 @@ function realOf(path: string): string | undefined {
 }
 
 /** A later upload overrides an earlier one, as in `contentsOf`. */
-function inputsOf({ trees, files }: Sources): Map<string, Input> {
+function inputsOf({ trees, files }: Pick<Sources, "trees" | "files">): Map<string, Input> {
   const inputs = new Map<string, Input>();
   function addDirectories(path: string): void {
     for (let one = path; one !== "."; one = posix.dirname(one))
@@ -153,7 +154,9 @@ function inputOf(entry: TreeEntry): Input {
   return { kind: "file", local, isExecutable, closedBits };
 }
 
-async function changesOf({ trees, files }: Sources, options: SourceOptions): Promise<string[]> {
+async function changesOf(sent: Sources, given: SourceOptions): Promise<string[]> {
+  const { trees, files, declared } = sent;
+  const options = { ...given, declared: async () => declared };
   // An undated file is a temporary one, such as that of `--stdin`.
   const lasting = files.filter(({ isUndated }) => !isUndated);
   const before = inputsOf({ trees, files: lasting });

@@ -20,7 +20,7 @@ import { shortId } from "../present/short-id.ts";
 import { completeRepositories } from "./changed-repositories.ts";
 import { createDestination, type Destination } from "./destination.ts";
 import { dropEnvironments } from "./environments.ts";
-import { sweepRecord } from "./leftovers.ts";
+import { type SetAside, setAsideOtherGroups, sweepRecord } from "./leftovers.ts";
 import { createLocalCopies, type LocalCopies } from "./local-copies.ts";
 import { type Merged, mergeDownload } from "./merge.ts";
 import type { Origins } from "./origins.ts";
@@ -36,6 +36,7 @@ export interface SaveDeps {
 
 export interface Saving {
   readonly id: string;
+  readonly isGroup: boolean;
   readonly directory: string;
   readonly origins: Origins;
   readonly changed: boolean;
@@ -49,6 +50,7 @@ export interface Saved extends Merged, Pick<Destination, "backups" | "conflicts"
   readonly environments: readonly string[];
   /** The results of earlier downloads that this run lacks. */
   readonly leftovers: readonly string[];
+  readonly setAside: SetAside | undefined;
   /** The inputs in place that the task deleted, and that are still here. */
   readonly deleted: readonly string[];
   /** Without a record, earlier results count among the `others`. */
@@ -79,7 +81,7 @@ export async function saveResults(deps: SaveDeps, saving: Saving): Promise<Saved
 
 async function saveThrough(
   { client, save, signal }: SaveDeps,
-  { id, directory, origins, changed }: Saving,
+  { id, isGroup, directory, origins, changed }: Saving,
   staging: string,
   created: readonly string[],
 ): Promise<Saved> {
@@ -99,7 +101,14 @@ async function saveThrough(
   return inTurn(directory, signal, async () => {
     const earlier = readRecord(directory);
     const record: DownloadRecord = earlier ?? new Map();
-    const destination = createDestination(directory, staging, record, `task-${shortId(id)}`);
+    const mark = `task-${shortId(id)}`;
+    const destination = createDestination(
+      directory,
+      staging,
+      record,
+      mark,
+      isGroup ? id : undefined,
+    );
     recordDirectories(record, directory, created);
     // The next upload must leave out the same files as this one did.
     if (earlier === undefined && origins.isLeftOut) adoptAll(destination);
@@ -107,7 +116,9 @@ async function saveThrough(
       const downloaded = dropEnvironments(destination, origins.isSource, arrived);
       const environments = environmentNotices(staging);
       const merged = await mergeDownload({ destination, origins, copies, comparer, isWhole });
-      const leftovers = sweepRecord(destination, inputMatcher(origins, copies, changed));
+      const isInput = inputMatcher(origins, copies, changed);
+      const setAside = isGroup ? setAsideOtherGroups(destination, id, isInput) : undefined;
+      const leftovers = sweepRecord(destination, isInput);
       // Otherwise a missing input may only have been left out.
       const deleted = changed || saved.omissions ? [] : deletedInputs(directory, origins, copies);
       const { backups, conflicts } = destination;
@@ -120,6 +131,7 @@ async function saveThrough(
         downloaded,
         environments,
         leftovers,
+        setAside,
         deleted,
         hadRecord,
       };

@@ -5,17 +5,23 @@ import { existsSync } from "node:fs";
 import { posix } from "node:path";
 
 import { readUploads } from "../../client/uploads/upload-word.ts";
+import type { TypeSource } from "../../config/task-type/type-source.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { isLocalFile } from "../present/missing-files.ts";
 
-const sentPaths = new Map<string, string>();
+const sentFiles = new Map<string, TypeSource>();
 let sentUploads: { words: readonly string[]; gitignore?: boolean | undefined } = { words: [] };
 
-export function rememberPath(type: string, path: string): void {
-  sentPaths.set(type, path);
+export function rememberFile(type: string, source: TypeSource): void {
+  sentFiles.set(type, source);
+}
+
+/** The keys of the files that this command has sent. */
+export function sentDocuments(): readonly unknown[] {
+  return [...sentFiles.values()].map(({ document }) => document);
 }
 
 /** `words` are the values of `-f`. */
@@ -32,7 +38,8 @@ export function ownUploads({ files }: Pick<TaskView, "files">): readonly string[
 }
 
 export function fileFlag(type: string): string {
-  const path = sentPaths.get(type) ?? (isLocalFile(type) ? type : posix.join("PATH/TO", type));
+  const path =
+    sentFiles.get(type)?.path ?? (isLocalFile(type) ? type : posix.join("PATH/TO", type));
   return `-f ${shellWord(path)}`;
 }
 

@@ -31,7 +31,7 @@ import { typeWarnings } from "../validate/step-warnings.ts";
 import { validateSource } from "../validate/validate-files.ts";
 import { submittedIncludes } from "./includes.ts";
 import { hasTypeExtension, scriptAdvice, stemFor } from "./names.ts";
-import { rememberPath } from "./resend.ts";
+import { rememberFile } from "./resend.ts";
 
 export interface TypeFile {
   readonly fields: { readonly type: string; readonly uploads: readonly Upload[] };
@@ -60,7 +60,7 @@ export async function sendTypeFile(client: Client, path: string): Promise<TypeFi
   await sendMissing(client, parts);
   const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
   const type = submittedTypeName(source.name);
-  rememberPath(type, path);
+  rememberFile(type, source);
   return { fields: { type, uploads }, source, includes, explain };
 }
 

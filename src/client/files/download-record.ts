@@ -13,14 +13,16 @@ import {
   renameSync,
   rmSync,
   type Stats,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { homedir } from "node:os";
-import { dirname, isAbsolute, join, resolve } from "node:path";
+import { dirname, isAbsolute, join, posix, resolve } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { isGitIndex, isGitObject } from "./git-files.ts";
-import { hashNow, listTree, lookAt, realPathOf } from "./local-tree.ts";
+import { hashNow, listTree, lookAt, namesIn, realPathOf } from "./local-tree.ts";
 
 /** A `backup` is not a result under its own name, so no later run can lack it or replace it. */
 export type Role = "result" | "backup";
@@ -30,6 +32,16 @@ export type Written = WrittenFile | { readonly role: "directory"; readonly ident
 interface WrittenFile extends Pick<Stats, "size" | "mtimeMs" | "ctimeMs"> {
   readonly role: Role;
   readonly hash?: string | undefined;
+  /** The id of the array or workflow run whose download wrote it. */
+  readonly group?: string | undefined;
+}
+
+/** The first line of a record. */
+interface Header {
+  readonly version: number;
+  readonly directory: string;
+  /** A few of the results, by which the directory is recognized at another path. */
+  readonly samples?: readonly (readonly [string, WrittenFile])[];
 }
 
 /** By relative path. `.`, `..` and so on are there if a download created those directories. */
@@ -41,7 +53,11 @@ const hashedBytesMax = 16 * 1024 * 1024;
 /** Opening a file takes about as long as hashing this much. */
 const openingBytes = 64 * 1024;
 const prunedAtOnce = 50;
-const headerBytesMax = 32 * 1024;
+const headerBytesMax = 64 * 1024;
+const largestSamples = 8;
+/** The newest records outlast their directories, which may only have moved. */
+const movableRecordsMax = 500;
+const logName = "blanket.stdout.log";
 
 /** The file of the record, which need not exist. @throws if the user has no home directory */
 export function recordPath(realDirectory: string): string {
@@ -54,15 +70,76 @@ export function recordPath(realDirectory: string): string {
 
 /** Undefined also if the record describes nothing that is still in the directory. */
 export function readRecord(directory: string): DownloadRecord | undefined {
-  return orUndefined(() => {
-    const text = readFileSync(recordPath(realPathOf(directory)), "utf8");
-    const [header = "", entries = ""] = text.split("\n");
-    if (JSON.parse(header).version !== version) return undefined;
-    const pairs = JSON.parse(entries) as [string, Written][];
-    const files = pairs.filter(([, { role }]) => role !== "directory");
-    const isCurrent = files.some(([path, one]) => isAsWritten(one, `${directory}/${path}`));
-    return isCurrent ? new Map(pairs) : undefined;
-  });
+  return (
+    orUndefined(() => ownRecord(directory)) ?? orUndefined(() => recordFromElsewhere(directory))
+  );
+}
+
+function ownRecord(directory: string): DownloadRecord | undefined {
+  const record = parseRecord(recordPath(realPathOf(directory)));
+  const files = [...(record ?? [])].filter(([, { role }]) => role !== "directory");
+  return files.some(([path, one]) => isAsWritten(one, `${directory}/${path}`)) ? record : undefined;
+}
+
+function parseRecord(file: string): DownloadRecord | undefined {
+  const [header = "", entries = ""] = readFileSync(file, "utf8").split("\n");
+  return JSON.parse(header).version === version ? new Map(JSON.parse(entries)) : undefined;
+}
+
+/** Takes over the record that the directory had before it was renamed, moved or copied. */
+function recordFromElsewhere(directory: string): DownloadRecord | undefined {
+  const names = new Set(namesIn(directory));
+  const isHere = ([path, written]: NonNullable<Header["samples"]>[number]) => {
+    if (!names.has(path.split("/", 1)[0] ?? "")) return false;
+    const found = orUndefined(() => lookAt(`${directory}/${path}`));
+    if (!isCopyOf(written, found)) return false;
+    // Any other file may be the input that a result is a copy of.
+    return found.ctimeMs === written.ctimeMs || posix.basename(path) === logName;
+  };
+  const records = dirname(recordPath(directory));
+  for (const file of newestFirst(records).slice(0, movableRecordsMax)) {
+    const header = orUndefined(() => withSamples(headerOf(file), file));
+    const record = header?.samples?.some(isHere) ? parseRecord(file) : undefined;
+    if (header === undefined || record === undefined) continue;
+    renewCopies(record, directory);
+    // The old one would be out of date if the directory moved back.
+    if (!existsSync(header.directory)) renameSync(file, recordPath(realPathOf(directory)));
+    writeRecord(directory, record);
+    return record;
+  }
+  return undefined;
+}
+
+/** An older program writes no samples. Its record is read in full only if its directory is gone. */
+function withSamples(header: Header, file: string): Header {
+  if (header.samples !== undefined || existsSync(header.directory)) return header;
+  return { ...header, samples: samplesOf(parseRecord(file) ?? new Map()) };
+}
+
+function isCopyOf(written: WrittenFile, found: Stats | undefined): found is Stats {
+  return found?.size === written.size && found.mtimeMs === written.mtimeMs;
+}
+
+/** A move to another file system gives everything a new inode and change time. */
+function renewCopies(record: DownloadRecord, directory: string): void {
+  for (const [path, written] of record) {
+    const found = orUndefined(() => lookAt(`${directory}/${path}`));
+    if (written.role !== "directory") {
+      if (isCopyOf(written, found)) record.set(path, { ...written, ctimeMs: found.ctimeMs });
+    } else if (posix.basename(path) !== "..") recordDirectories(record, directory, [path]);
+  }
+}
+
+/** The largest results and the newest log. */
+function samplesOf(record: DownloadRecord): NonNullable<Header["samples"]> {
+  const results = [...record].filter(
+    (entry): entry is [string, WrittenFile] => entry[1].role === "result",
+  );
+  const logs = results.filter(([path]) => posix.basename(path) === logName);
+  return [
+    ...results.toSorted(([, a], [, b]) => b.size - a.size).slice(0, largestSamples),
+    ...logs.toSorted(([, a], [, b]) => b.ctimeMs - a.ctimeMs).slice(0, 1),
+  ];
 }
 
 /** Never throws. */
@@ -71,7 +148,8 @@ export function writeRecord(directory: string, record: DownloadRecord): void {
     const real = realPathOf(directory);
     const path = recordPath(real);
     const part = `${path}.${randomUUID()}`;
-    const text = `${JSON.stringify({ version, directory: real })}\n${JSON.stringify([...record])}\n`;
+    const header: Header = { version, directory: real, samples: samplesOf(record) };
+    const text = `${JSON.stringify(header)}\n${JSON.stringify([...record])}\n`;
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     try {
       writeFileSync(part, text, { mode: 0o600 });
@@ -83,23 +161,31 @@ export function writeRecord(directory: string, record: DownloadRecord): void {
   });
 }
 
-/** Removes records whose directories are gone. Of many records, each call checks only a few. */
+/** Removes old records whose directories are gone. Of many, each call checks only a few. */
 function prune(records: string): void {
-  const names = readdirSync(records);
-  const start = randomInt(names.length);
-  for (const name of [...names.slice(start), ...names.slice(0, start)].slice(0, prunedAtOnce)) {
-    const directory = orUndefined(() => directoryOf(join(records, name)));
-    if (typeof directory === "string" && !existsSync(directory))
-      rmSync(join(records, name), { force: true });
+  const old = newestFirst(records).slice(movableRecordsMax);
+  if (old.length === 0) return;
+  const start = randomInt(old.length);
+  for (const file of [...old.slice(start), ...old.slice(0, start)].slice(0, prunedAtOnce)) {
+    const directory = orUndefined(() => headerOf(file).directory);
+    if (typeof directory === "string" && !existsSync(directory)) rmSync(file, { force: true });
   }
 }
 
-function directoryOf(path: string): unknown {
+function newestFirst(records: string): readonly string[] {
+  return readdirSync(records)
+    .map((name) => join(records, name))
+    .map((file) => ({ file, at: statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
+    .toSorted((a, b) => b.at - a.at)
+    .map(({ file }) => file);
+}
+
+function headerOf(path: string): Header {
   const file = openSync(path, "r");
   try {
-    const start = Buffer.alloc(headerBytesMax);
-    readSync(file, start);
-    return JSON.parse(start.toString("utf8", 0, start.indexOf("\n"))).directory;
+    const start = Buffer.allocUnsafe(headerBytesMax);
+    const read = start.subarray(0, readSync(file, start));
+    return JSON.parse(read.toString("utf8", 0, read.indexOf("\n")));
   } finally {
     closeSync(file);
   }
@@ -129,7 +215,7 @@ function identityOf(found: Stats): string {
 export type Describe = (place: string, found: Stats, role: Role) => Written;
 
 /** Makes the entries of one download. */
-export function createDescribe(): Describe {
+export function createDescribe(group?: string): Describe {
   let bytesLeft = hashedBytesMax;
   function hashIfCheap(place: string, found: Stats): string | undefined {
     const cost = Math.max(found.size, openingBytes);
@@ -141,7 +227,7 @@ export function createDescribe(): Describe {
     if (found.isDirectory()) return { role: "directory", identity: identityOf(found) };
     const { size, mtimeMs, ctimeMs } = found;
     const hash = role === "result" ? hashIfCheap(place, found) : undefined;
-    return { role, size, mtimeMs, ctimeMs, hash };
+    return { role, size, mtimeMs, ctimeMs, hash, group };
   };
 }
 
@@ -168,10 +254,14 @@ export function recordDirectories(
 }
 
 /** Runs a download into a new or empty directory, and records all that is in it afterwards. */
-export async function recorded<T>(directory: string, save: () => Promise<T>): Promise<T> {
+export async function recorded<T>(
+  directory: string,
+  task: Pick<TaskView, "id" | "group">,
+  save: () => Promise<T>,
+): Promise<T> {
   const missing = missingDirectories(directory);
   const saved = await save();
-  const describe = createDescribe();
+  const describe = createDescribe(task.group ? task.id : undefined);
   const record: DownloadRecord = new Map();
   for (const [path, found] of orUndefined(() => listTree(directory, ".")) ?? [])
     if (path !== ".") record.set(path, describe(`${directory}/${path}`, found, "result"));

@@ -6,6 +6,7 @@ import { whyUnusable } from "../../archive/make-directory.ts";
 import {
   createOmissionList,
   isLogLoss,
+  lostLinks,
   type OmissionList,
   type Omissions,
 } from "../../archive/omissions.ts";
@@ -89,7 +90,7 @@ export async function downloadTask(
     options.onNotice?.({ kind: "skipped", message: `left out ${path}: ${why}` });
   const onUnstarted = ({ path }: Leaf) => leftOut(path.join("/"), "it has not run");
   const wanted = { ...options, step, onUnstarted };
-  const saved = await recorded(directory, () => saveTask(client, task, directory, wanted));
+  const saved = await recorded(directory, task, () => saveTask(client, task, directory, wanted));
   for (const { path, reason } of saved.omissions?.named ?? []) leftOut(path, reason);
   const unnamed = saved.leftOut - (saved.omissions?.named.length ?? 0);
   if (unnamed > 0) leftOut(`${countText(unnamed)} more`, "there are too many to name");
@@ -307,9 +308,13 @@ export function lossText({ lost, named }: Omissions): string {
 /** @throws DOWNLOAD_FAILED if any content is missing */
 export function refuseLosses(omissions: Omissions | undefined): void {
   if (omissions === undefined || omissions.lost === 0) return;
+  const advice =
+    lostLinks(omissions) > 0
+      ? " What a link leads to is still on the task's node: have the task copy it, or exclude the link."
+      : "";
   throw new BlanketError(
     "DOWNLOAD_FAILED",
-    `the download is incomplete: ${lossText(omissions)}; the rest was saved.`,
+    `the download is incomplete: ${lossText(omissions)}; the rest was saved.${advice}`,
     { lost: omissions.lost },
   );
 }

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { backdateTree } from "../../archive/backdate.ts";
 import { linksAmong, resolveLink } from "../../archive/inner-link.ts";
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
+import { createOmissionList } from "../../archive/omissions.ts";
 import { readTarball, type TarEntry } from "../../archive/read-tar.ts";
 import { unpackEntries, type Unpacked } from "../../archive/unpack.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -91,13 +92,17 @@ async function* onlyOutputs(
     }
   }
   const listed = linksAmong(links);
+  const omitted = createOmissionList();
   for (const [name, link] of links) {
     const found = resolveLink("/", name, link.target, (step) =>
       isOutput(step) ? listed(step) : null,
     );
-    const what = `a link to ${found?.destination || link.target}, which is not an output`;
-    yield found && isOutput(found.destination) ? link : { kind: "special", name, what };
+    const reason = `it is a link to ${found?.destination || link.target}, which is not an output`;
+    if (found && isOutput(found.destination)) yield link;
+    else omitted.add({ path: name, reason, isLoss: true, isLink: true });
   }
+  const omissions = omitted.result();
+  if (omissions !== undefined) yield { kind: "omissions", omissions };
 }
 
 /** Undoes a download into a directory that was empty, or that was not there. */

@@ -20,6 +20,7 @@ import {
   scheduleRequests,
 } from "../schedules.ts";
 import { type NewTask, type SubmittedTask, withKey, submitTask, bodyOf } from "../submit.ts";
+import type { Declaring } from "./declared.ts";
 import type { UploadOptions, Send, SendOptions } from "./send-uploads.ts";
 import { type Files, withFiles, mergeUploads } from "./with-uploads.ts";
 
@@ -65,9 +66,10 @@ interface Uploaded extends Listed {
   readonly signal: AbortSignal;
 }
 
-export function uploadRequests(run: LongCall): UploadRequests {
-  function upload<T extends object>(
-    { files = [], ...options }: FileOptions & SendOptions,
+function createUpload(run: LongCall) {
+  return function upload<T extends object>(
+    { files = [], typeFiles, ...options }: FileOptions & SendOptions,
+    findTasks: (http: Http) => Promise<readonly Declaring[]>,
     send: (uploaded: Uploaded) => Promise<T>,
   ): Promise<T> {
     const unheard = new Set<string>();
@@ -80,14 +82,22 @@ export function uploadRequests(run: LongCall): UploadRequests {
           return http.url;
         },
       };
-      const result = await withFiles(target, files, observer, (fields) =>
+      async function declared() {
+        const { declaredPaths } = await import("./declared.ts");
+        const findType = (name: string) => apiOf(http)("GET /task_type/:name", { name });
+        return declaredPaths(findType, await findTasks(http), typeFiles);
+      }
+      const result = await withFiles(target, files, { ...observer, declared }, (fields) =>
         send({ ...fields, http, signal: observer.signal }),
       );
       const { warnings } = result as Partial<SubmittedTask>;
       return warnings ? { ...result, warnings: [...unheard, ...warnings] } : result;
     });
-  }
+  };
+}
 
+export function uploadRequests(run: LongCall): UploadRequests {
+  const upload = createUpload(run);
   return {
     submit(given, files = [], options) {
       const { key, type, tags, gpuMemory, gpuModel } = given;
@@ -96,6 +106,7 @@ export function uploadRequests(run: LongCall): UploadRequests {
       let task = given;
       return upload(
         { ...options, files, key, task: { type, tags, resources } },
+        async () => [given],
         ({ http, uploads, signal }) => {
           // The key must stay the same if the uploads are sent again.
           task = withKey(task, http);
@@ -104,23 +115,33 @@ export function uploadRequests(run: LongCall): UploadRequests {
       );
     },
     previewSubmission: (given, files = [], options) =>
-      upload({ ...options, files }, ({ http, uploads }) => {
-        const task = bodyOf(adding(given, uploads));
-        return apiOf(http)("POST /submission/preview", {}, task, timeoutFor(task));
-      }),
+      upload(
+        { ...options, files },
+        async () => [given],
+        ({ http, uploads }) => {
+          const task = bodyOf(adding(given, uploads));
+          return apiOf(http)("POST /submission/preview", {}, task, timeoutFor(task));
+        },
+      ),
     editTask: (id, changes, options = {}) =>
-      upload(options, ({ http, uploads }) => editTask(http, id, adding(changes, uploads), options)),
+      upload(options, changedTask(id, changes), ({ http, uploads }) =>
+        editTask(http, id, adding(changes, uploads), options),
+      ),
     retryWith: (id, changes, files = [], options) =>
-      upload({ ...options, files }, ({ http, uploads }) =>
+      upload({ ...options, files }, changedTask(id, changes), ({ http, uploads }) =>
         retryWith(http, id, adding(changes, uploads)),
       ),
     setSchedule: (name, schedule, options = {}) =>
-      upload(options, ({ http, uploads }) => {
-        const task = adding(schedule.task, uploads);
-        return scheduleRequests(http).setSchedule(name, { ...schedule, task }, options);
-      }),
+      upload(
+        options,
+        async () => [schedule.task],
+        ({ http, uploads }) => {
+          const task = adding(schedule.task, uploads);
+          return scheduleRequests(http).setSchedule(name, { ...schedule, task }, options);
+        },
+      ),
     editSchedule: (name, edit, options = {}) =>
-      upload(options, async ({ http, uploads }) => {
+      upload(options, changedSchedule(name, edit), async ({ http, uploads }) => {
         const { schedule, editSchedule } = scheduleRequests(http);
         if (uploads === undefined) return editSchedule(name, edit);
         const { uploads: kept = (await schedule(name)).task.uploads } = edit.task ?? {};
@@ -128,6 +149,14 @@ export function uploadRequests(run: LongCall): UploadRequests {
         return editSchedule(name, { ...edit, task } as ScheduleEdit);
       }),
   };
+}
+
+function changedTask(id: string, changes: Declaring) {
+  return async (http: Http) => [await apiOf(http)("GET /task/:id", { id }), changes];
+}
+
+function changedSchedule(name: string, { task }: ScheduleEdit) {
+  return async (http: Http) => [(await scheduleRequests(http).schedule(name)).task, task ?? {}];
 }
 
 /** The order is that of a multipart request, because a repeated key must have the same content. */

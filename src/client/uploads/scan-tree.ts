@@ -17,6 +17,7 @@ import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hasRawBytes, shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
+import { declaredMatcher } from "../../core/output/declared-paths.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { isReservedPath } from "../../core/output/upload-path.ts";
 import { firstNames } from "../../present/count.ts";
@@ -61,6 +62,8 @@ export interface ScanOptions extends Pick<Observer, "onNotice"> {
   readonly destination?: string;
   /** The paths of all uploads in the task's directory. Each replaces a link at its path. */
   readonly replaced?: ReadonlySet<string>;
+  /** The patterns of the paths that the task names, in the task's directory. */
+  readonly declared?: readonly string[];
 }
 
 export interface ScannedTree {
@@ -79,6 +82,7 @@ interface Scan extends ScanOptions {
   readonly entries: TreeEntry[];
   readonly leftOut: LeftOut[];
   readonly isResult: (path: string) => boolean;
+  readonly isDeclared: (path: string) => boolean;
   readonly skipped: string[];
   readonly problems: Problem[];
   /** Ignore files above the tree, which do not apply, and the one that matches each path. */
@@ -98,12 +102,14 @@ interface Problem {
  */
 export function scanTree(root: string, options: ScanOptions): ScannedTree {
   const realRoot = realPathOf(root);
+  const isDeclared = declaredMatcher(options.declared ?? []);
   const scan: Scan = {
     ...options,
     root,
     realRoot,
     leftOut: [],
     isResult: resultsInPlace(root),
+    isDeclared: (path) => isDeclared(posix.join(options.destination ?? ".", path)),
     entries: [],
     skipped: [],
     problems: [],
@@ -139,13 +145,14 @@ function scanDirectory(scan: Scan, prefix: string, outer: Scope, own: Verdict): 
   }
 }
 
-/** Results in place are sent although Git ignores them, or the next run would start over. */
+/** Git cannot hold back results in place or declared paths, or a trainer would start over. */
 function isLeftOut(scan: Scan, scope: Scope, path: string, cause: Verdict): boolean {
   if (cause === "sent" || cause === "wanted") return false;
   // Every download replaces these.
   if (scan.isAtTop && (isReservedPath(path) || path === itemsTableName)) return true;
   const isSearched = () => path.endsWith("/") && hasWantedIn(scope, path);
-  if (cause === "ignored" && (scan.isResult(path) || isSearched())) return false;
+  const isNeeded = () => scan.isDeclared(path) || scan.isResult(path) || isSearched();
+  if (cause === "ignored" && isNeeded()) return false;
   scan.leftOut.push({ path, cause });
   return true;
 }

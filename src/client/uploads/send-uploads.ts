@@ -16,6 +16,8 @@ export type Send<T> = (fields: { readonly uploads?: readonly Upload[] }) => Prom
 export type BlobTarget = BlobRequests & Pick<Http, "url" | "urls">;
 
 export interface UploadOptions extends SourceOptions {
+  /** The parsed keys of a submitted file, so that the paths which it names are sent. */
+  readonly typeFiles?: readonly unknown[] | undefined;
   /** Is filled with the files that were uploaded. */
   readonly sent?: Map<string, SentFile> | undefined;
 }

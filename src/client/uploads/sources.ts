@@ -35,6 +35,8 @@ export interface Sources {
     readonly lacksGet?: boolean;
     readonly leftOut: readonly LeftOut[];
   })[];
+  /** The patterns of the paths that the task names. */
+  readonly declared: readonly string[];
 }
 
 /** One blob to hash and send: a single file, or a part of a tree. */
@@ -53,6 +55,8 @@ export interface SourceOptions extends Observer {
   readonly get?: string | undefined;
   /** Whether to leave out what Git ignores. By default, only in `.` and in a repository. */
   readonly gitignore?: boolean | undefined;
+  /** Finds the patterns of the paths that the task names. Git's patterns do not apply to those. */
+  readonly declared?: (() => Promise<readonly string[]>) | undefined;
   /** Is told what will be sent, and when its listing began, in Unix milliseconds. */
   readonly onScanned?: ((sources: Sources, startedAt: number) => void) | undefined;
 }
@@ -63,13 +67,14 @@ export interface SourceOptions extends Observer {
  */
 export async function readSources(
   given: readonly UploadFile[],
-  { get, gitignore, onNotice, onScanned }: SourceOptions = {},
+  { get, gitignore, declared: findDeclared, onNotice, onScanned }: SourceOptions = {},
 ): Promise<Sources> {
   const startedAt = Date.now();
   const paths = createUploadPaths();
   const files: Sources["files"][number][] = [];
   const trees: Sources["trees"][number][] = [];
   const replaced = new Set(given.map(({ destination }) => destination));
+  const declared = await declaredFor(given, findDeclared);
   for (const source of given) {
     const { path, destination } = source;
     const stats = statOf(path);
@@ -89,6 +94,7 @@ export async function readSources(
       ...options,
       destination,
       replaced,
+      declared,
       onNotice,
     });
     for (const line of skipped) onNotice?.({ kind: "skipped", message: `not sending ${line}.` });
@@ -106,9 +112,15 @@ export async function readSources(
     });
   }
   reportLeftOut({ files, trees }, { gitignore, onNotice });
-  warnOfLineEndings({ files, trees }, onNotice);
-  onScanned?.({ files, trees }, startedAt);
-  return { files, trees };
+  const sources = { files, trees, declared };
+  warnOfLineEndings(sources, onNotice);
+  onScanned?.(sources, startedAt);
+  return sources;
+}
+
+/** Finding them may take a request, which single files do not need. */
+async function declaredFor(given: readonly UploadFile[], find: SourceOptions["declared"]) {
+  return find && given.some(({ path }) => statOf(path).isDirectory()) ? find() : [];
 }
 
 function warnOfLineEndings({ files, trees }: Sources, onNotice: Observer["onNotice"]): void {

@@ -9,6 +9,25 @@ import { isReservedPath } from "./upload-path.ts";
 /** A directory with one of these files is a virtual environment, of Python or of conda. */
 export const environmentMarkers = ["pyvenv.cfg", "conda-meta/history"] as const;
 
+/** After `python -m venv .`, these stand among the results. */
+export const partsAtTop: ReadonlySet<string> = new Set([
+  "bin",
+  "conda-meta",
+  "include",
+  "lib",
+  "lib64",
+  "pyvenv.cfg",
+]);
+
+/** The path belongs to a virtual environment if one of these files exists. */
+export function markersAbove(path: string): readonly string[] {
+  const names = path.split("/");
+  const prefixes = names.map((_name, depth) => names.slice(0, depth));
+  return prefixes
+    .slice(partsAtTop.has(names[0] ?? "") ? 0 : 1)
+    .flatMap((prefix) => environmentMarkers.map((marker) => [...prefix, marker].join("/")));
+}
+
 const reasons = {
   pattern: "it is excluded",
   environment: "a virtual environment works only where it was made",

@@ -43,3 +43,8 @@ export function mergeAction(versions: Versions): MergeAction {
   if (local === "absent") return "add";
   return isInPlace && downloaded === "earlier" ? "replace" : "back-up";
 }
+
+/** Python and its tools renew these on every machine, so a conflict there loses no result. */
+export function isInCache(path: string): boolean {
+  return /(?:^|\/)(?:__pycache__|\.(?:pytest|mypy|ruff)_cache)\//.test(path);
+}

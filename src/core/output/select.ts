@@ -74,6 +74,13 @@ export function outputMatcher(patterns: readonly string[]): (path: string) => bo
   };
 }
 
+/** Like `outputMatcher`, but is also true for a directory below which they may name something. */
+export function outputSearcher(patterns: readonly string[]): (directory: string) => boolean {
+  const all = compileAll(patterns);
+  const isOutput = outputMatcher(patterns);
+  return (directory) => isOutput(directory) || directory.split("/").reduce(advance, all).length > 0;
+}
+
 function compileAll(patterns: readonly string[]): readonly Rest[] {
   return withSkips(
     patterns.flatMap((pattern) =>

@@ -70,10 +70,11 @@ describe("--get .", () => {
     await blanket(`cancel ${id}`);
   });
 
-  it("saves results beside a link whose folder was sent, and reports no conflict", async () => {
-    const { at, blanket } = await createProject(node.url, { "../data/a": "" });
+  it("saves results beside a link whose folder was sent, and says so", async () => {
+    const { at, start } = await createProject(node.url, { "../data/a": "" });
     symlinkSync("../data", at("data"));
-    const { err } = await blanket("run -f . -f data --get .", "touch data/new");
+    const { code, err } = await start("run -f . -f data --get .", "touch data/new").ended;
+    expect(code).toBe(1);
     const [, saved] = /through the link data, .* in (\S+)/.exec(err) ?? [];
     expect([readdirSync(at("data")), readdirSync(at(saved))]).toEqual([["a"], ["new"]]);
   });
@@ -245,7 +246,7 @@ it("--get . keeps edits that were made during the run, and names a conflict with
   writeFileSync(gate, "");
   const { code, out, err } = await ended;
   const conflict = `both.~task-${out.slice(0, 8)}~`;
-  expect([code, err]).toEqual([0, expect.stringContaining(conflict)]);
+  expect([code, err]).toEqual([1, expect.stringContaining(conflict)]);
   expect(filesIn(at(".")).map((path) => [path, read(path)])).toEqual([
     ["both", "2\n"],
     [conflict, "3\n"],
@@ -254,13 +255,18 @@ it("--get . keeps edits that were made during the run, and names a conflict with
   ]);
 });
 
-it.each(["", " --pack 3"])("names the members that only an earlier array%s had", async (pack) => {
-  const { blanket } = await createProject(node.url, { data: "1" });
-  const run = (range: string) =>
-    blanket(`run -q -f data --array ${range} --changed --get out${pack}`, "echo > {}.txt");
-  await run("1-3");
-  expect((await run("1-2")).err).toContain("left from earlier runs: out/3/\n");
-});
+it.each(["", " --pack 3"])(
+  "moves aside the members that only an earlier array%s had",
+  async (pack) => {
+    const { at, blanket } = await createProject(node.url, { data: "1" });
+    const run = (range: string) =>
+      blanket(`run -q -f data --array ${range} --changed --get out${pack}`, "echo > {}.txt");
+    await run("1-3");
+    expect((await run("1-2")).err).toContain("left in out/3 to out/.earlier.~1~\n");
+    expect(readdirSync(at("out")).filter((name) => /^\d/.test(name))).toEqual(["1", "2"]);
+    expect(readdirSync(at("out/.earlier.~1~/3"))).toContain("3.txt");
+  },
+);
 
 describe("a large upload", () => {
   async function largeProject() {

@@ -51,12 +51,14 @@ afterAll(() => node.dispose());
 
 const omissions = () =>
   `${short(id)}: left out outside: it is a link to /etc/hostname, outside the directory\n` +
-  `${short(id)}: left out pipe: it is a named pipe\n`;
+  `${short(id)}: left out pipe: it is a named pipe\n` +
+  "blanket: the download is incomplete: 1 file or directory was left out; the rest was saved. " +
+  "What a link leads to is still on the task's node: have the task copy it, or exclude the link.\n";
 
 test("a directory holds all that the task has written, and links where they lead to it", async () => {
   const directory = join(await tempDirectory(), "frogs");
   const { out: said, ...ended } = await cli.blanket("get", short(id), directory);
-  expect(ended).toEqual({ code: 0, err: omissions() });
+  expect(ended).toEqual({ code: 1, err: omissions() });
   expect(said).toMatch(
     new RegExp(`^saved ${short(id)} to ${directory}: 4 files, \\d+ B; 2 skipped\\n$`),
   );
@@ -68,6 +70,12 @@ test("a directory holds all that the task has written, and links where they lead
   expect(readFileSync(join(directory, "blanket.stdout.log"), "utf8")).toBe("said\n");
   expect(existsSync(join(directory, "out/empty"))).toBe(true);
   expect(lstatSync(join(directory, "run.sh")).mode & 0o100).toBe(0o100);
+});
+
+test("an excluded link is no loss, and neither is one in an export", async () => {
+  const directory = await tempDirectory();
+  const got = await cli.blanket("get", id, join(directory, "got"), "--exclude", "outside");
+  expect([got.code, (await cli.blanket("export", join(directory, "all"))).code]).toEqual([0, 0]);
 });
 
 test("a place where nothing can be written is refused at once, with the reason", async () => {
@@ -90,7 +98,7 @@ test("a place where nothing can be written is refused at once, with the reason",
 test("an archive is the same each time, in a file or on stdout", async () => {
   needs("tar", "gzip");
   const file = join(await tempDirectory(), "frogs.tar.gz");
-  expect(await cli.blanket("get", "last", file)).toMatchObject({ code: 0, err: omissions() });
+  expect(await cli.blanket("get", "last", file)).toMatchObject({ code: 1, err: omissions() });
   const answer = await fetch(`${node.url}/task/${id}/archive.tar.gz`);
   expect(Buffer.from(await answer.arrayBuffer())).toEqual(readFileSync(file));
   expect(execFileSync("tar", ["-tzf", file], { encoding: "utf8" })).toContain("out/a.txt\n");

@@ -99,11 +99,15 @@ test("they are measured, exported and removed", async () => {
   await eventually("the directory is gone", () => !existsSync(directoryOf(odd)));
 });
 
-test("entries without content are named, and the exit code is 0", async () => {
-  const id = await run(String.raw`mkfifo $'pipe\e'; ln -s /usr/bin/env python`);
+test("pipes and the links of a virtual environment are named, and the exit code is 0", async () => {
+  const id = await run(
+    String.raw`mkfifo $'pipe\e'; mkdir bin; ln -s /usr/bin/env bin/python; :>pyvenv.cfg`,
+  );
   const { code, err } = await createCli(nodes.other.url).blanket("get", id, "-");
   expect(code).toBe(0);
-  expect(err).toMatch(/left out pipe.*: it is a named pipe\n.*left out python: .*\/usr\/bin\/env/);
+  expect(err).toMatch(
+    /left out bin\/python: .*\/usr\/bin\/env.*\n.*left out pipe.*: it is a named pipe\n/,
+  );
   expect(err).not.toContain("\u001b");
 });
 

@@ -5,12 +5,14 @@
 import { execFile, execFileSync } from "node:child_process";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
 import { launcher } from "../../support/cli.ts";
 import { needs } from "../../support/needs.ts";
 import { startTestNode } from "../../support/node.ts";
 import { createProject } from "../../support/project.ts";
+import { filesAt } from "../../support/round-trip.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
 import { prepare, uploadScenarios, withoutIgnoreFiles } from "../../support/upload-scenarios.ts";
 
 needs("git");
@@ -24,30 +26,32 @@ afterAll(() => node.dispose());
 const list = String.raw`find . -type f ! -name 'blanket.*' -printf '%P\0'`;
 const program = `
   import { createClient } from "${new URL("../../../src/client/index.ts", import.meta.url).href}";
-  const [command, files, gitignore] = JSON.parse(process.argv[1]);
+  const [command, files, gitignore, declared] = JSON.parse(process.argv[1]);
   const client = createClient({ url: process.env.BLANKET_URL });
-  const task = { type: "bash_task", environment: { DEFAULT_COMMAND: command } };
+  const task = { type: "bash_task", environment: { DEFAULT_COMMAND: command }, ...declared };
   const submitted = await client.submit(task, files, { gitignore: gitignore ?? undefined });
   console.error(submitted.warnings.join("\\n"));
   await client.follow(submitted.task.id, ({ bytes }) => process.stdout.write(bytes));
   client.close();`;
 
 const clients = {
-  CLI: ({ files, gitignore }) => [
+  CLI: ({ files, gitignore, checkpoints = [], outputs = [] }) => [
     launcher,
     "run",
     ...files.flatMap((path) => ["-f", path]),
     ...(gitignore === undefined ? [] : [gitignore ? "--gitignore" : "--no-gitignore"]),
+    ...checkpoints.flatMap((path) => ["--checkpoint", path]),
+    ...outputs.flatMap((path) => ["--output", path]),
     "--follow",
     "--",
     list,
   ],
-  JavaScript: ({ files, gitignore }) => [
+  JavaScript: ({ files, gitignore, checkpoints, outputs }) => [
     process.execPath,
     "--input-type=module",
     "--eval",
     program,
-    JSON.stringify([list, files, gitignore]),
+    JSON.stringify([list, files, gitignore, { checkpointPaths: checkpoints, outputs }]),
   ],
 };
 
@@ -95,6 +99,37 @@ test("edit, retry and schedules follow the rule, and a key survives a change of 
   expect((await start("retry later -f . --follow").ended).out).not.toMatch(/^(key|\.env|\.git)$/m);
   expect((await blanket("schedule add nightly @daily -f .", "true")).err).toContain("cache/, key;");
   expect((await start("run -f . --gitignore --no-gitignore", "true").ended).code).toBe(2);
+});
+
+test("edit, retry and schedules send the checkpoint that the task declares", async () => {
+  const { write, start, blanket } = await createProject(node.url, { ".gitignore": "ckpt", a: "" });
+  await blanket("run --checkpoint ckpt --name trainer --in 1h", "cat ckpt; false");
+  write({ ckpt: "edited" });
+  await blanket("edit trainer -f . --in 0s");
+  expect((await start("logs trainer --follow").ended).out).toBe("edited");
+  write({ ckpt: "retried" });
+  expect((await start("retry trainer -f . --follow").ended).out).toBe("retried");
+  await blanket("schedule add training @daily --checkpoint ckpt -f .", "cat ckpt");
+  expect((await blanket("schedule edit training -f .")).err).not.toContain("not sending");
+  expect((await blanket("schedule run training --follow")).out).toContain("retried");
+});
+
+test("a node's own type includes no .git or dotenv file that it does not name", async () => {
+  const paths = ["a", ".env", ".env.named", ".git/config"].map((name) => `lib/${name}`);
+  const types = filesAt(await tempDirectory());
+  const includes = 'files_to_include = [["lib"], ["lib/.env.named"]]';
+  types.write({
+    ...Object.fromEntries(paths.map((path) => [path, ""])),
+    "own.toml": `command = ${JSON.stringify(list)}\n${includes}`,
+    "flow.toml": `${includes}\nsteps.list = { command = ${JSON.stringify(list)}, uses = ["lib/", ".env.named"] }`,
+  });
+  const own = await startTestNode({ args: ["--types", types.root] });
+  onTestFinished(() => own.dispose());
+  const { blanket } = await createProject(own.url);
+  for (const type of ["own", "flow"]) {
+    const { out } = await blanket(`submit ${type} --follow`);
+    expect(out.match(/\.(?:env|git)[\w.]*/g)).toEqual([".env.named"]);
+  }
 });
 
 test("an applied type includes no .git or dotenv file that it does not name", async () => {

@@ -71,7 +71,7 @@ describe("unpacking", () => {
   it("leaves out a link that depends on one that was not created", async () => {
     const links = [link("out", "deep/../.."), link("deep", "a/b")];
     expect((await unpack(links)).leftOut).toEqual({});
-    expect((await unpack([...links, file("deep/x")])).leftOut).toEqual({ deep: true, out: false });
+    expect((await unpack([...links, file("deep/x")])).leftOut).toEqual({ deep: true, out: true });
   });
 
   it("keeps a link in its own tree, also through a link of another", async () => {
@@ -82,7 +82,7 @@ describe("unpacking", () => {
       link("d", "c/.."),
     ];
     const topOf = (path: string) => (path.startsWith("in/") ? "in" : ".");
-    expect((await unpack(links, { topOf })).leftOut).toEqual({ "in/a": false, d: false });
+    expect((await unpack(links, { topOf })).leftOut).toEqual({ "in/a": true, d: true });
   });
 });
 
@@ -115,7 +115,7 @@ describe("on Windows", () => {
     );
     expect(readdirSync(root).toSorted()).toEqual(["COM10", "a", "console", "latest"]);
     expect(readlinkSync(join(root, "latest"))).toBe("./a");
-    expect(Object.keys(leftOut).filter((path) => !leftOut[path])).toEqual(["climbs"]);
+    expect(Object.keys(leftOut).filter((path) => !leftOut[path])).toEqual([]);
     expect(Object.keys(leftOut)).toHaveLength(names.length + devices.length + 4);
     expect([...names, ...devices].filter((name) => whyUnsavable(name, "linux"))).toEqual([]);
   });

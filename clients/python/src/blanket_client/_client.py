@@ -12,13 +12,14 @@ from typing import TYPE_CHECKING, Any
 
 from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
+from ._declared import declared_paths
 from ._errors import BlanketError, Json, refusal
 from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask
 from ._options import TaskOptions, fields_of, with_caller, word_of
 from ._session import Session
 from ._settings import resolve
 from ._task import Task
-from ._type_file import explain_bare_name, is_path, read_type_file
+from ._type_file import explain_bare_name, is_path, read_keys, read_type_file
 from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, sources_of, uploads_of, warnings_of
 from ._versions import NOTHING_SENT, sent_of
 
@@ -112,7 +113,11 @@ class Client(Session):
         name, own = read_type_file(type) if is_path(type) else (str(type), [])
         fields = with_caller(fields_of({"type": name, **options}))
         started_at = time.time_ns() // 1_000_000
-        uploads = uploads_of(sources_of(files), gitignore=gitignore)
+
+        def find_declared() -> list[str]:
+            return declared_paths(self.request, fields, read_keys(type) if own else None)
+
+        uploads = uploads_of(sources_of(files), gitignore=gitignore, find_declared=find_declared)
         for warning in warnings_of(uploads):
             self._warn_once(warning)
         sent = self._last_sent = sent_of(uploads, started_at, self._last_sent)

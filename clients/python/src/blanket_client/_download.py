@@ -208,7 +208,7 @@ class Stage:
         while outer := [name for name, text in made.items() if not self._is_inner(name, text)]:
             for name in outer:
                 (self.root / name).unlink()
-                self._omit(name, f"it is a link to {made.pop(name)}, outside the directory", False)
+                self._omit_link(name, f"it is a link to {made.pop(name)}, outside the directory")
 
     def _is_inner(self, name: str, text: str) -> bool:
         """Judges by the links that the directory will have after the merge."""
@@ -253,11 +253,18 @@ class Stage:
             error.errno == errno.EPERM or getattr(error, "winerror", 0) == WINDOWS_LACKS_PRIVILEGE
         )
         if is_refused and name in self._links:
-            self._omit(name, f"it is a link to {self._links[name]}, and none can be made", False)
+            self._omit_link(name, f"it is a link to {self._links[name]}, and none can be made")
         elif error.errno in NAME_PROBLEMS:
             self._omit(name, NAME_PROBLEMS[error.errno])
         else:
             raise error
+
+    def _omit_link(self, name: str, reason: str) -> None:
+        """A virtual environment works only where it was made, with or without its links."""
+        *above, top = Path(name).parents
+        if Path(name).parts[0] in PARTS_AT_TOP:
+            above.append(top)
+        self._omit(name, reason, not any(is_environment(self.root / one) for one in above))
 
     def _omit(self, path: str, reason: str, is_loss: bool = True) -> None:
         self.omissions["count"] += 1
@@ -333,13 +340,24 @@ def _sum(lists: Sequence[Json]) -> Json:
     return counts | {"named": [omission for one in lists for omission in one["named"]]}
 
 
-def report(lists: Sequence[Json]) -> None:
-    """Raises if a download left out something that has content, and warns of the rest."""
+def report(lists: Sequence[Json], conflicts: Sequence[str] = ()) -> None:
+    """Raises if a result is missing or has another name, and warns of what else was left out."""
     omissions = _sum(lists)
     first = sorted(omissions["named"], key=lambda one: not one["isLoss"])[:NAMED_MAX]
     named = "; ".join(f"{one['path']}: {one['reason']}" for one in first)
     message = f"the download lacks {omissions['count']} of the task's files ({named})"
+    problems = [f"conflict: {one}." for one in conflicts[:NAMED_MAX]]
+    if len(conflicts) > NAMED_MAX:
+        problems.append(f"There are {len(conflicts) - NAMED_MAX} more conflicts.")
+    if conflicts:
+        problems.append("Compare the versions, and keep the one you want.")
     if omissions["lost"]:
-        raise BlanketError(message, "DOWNLOAD_FAILED", omissions)
-    if omissions["count"]:
+        problems.append(f"{message}; the rest was saved.")
+        if any(one["isLoss"] and one.get("isLink") for one in first):
+            advice = "have the task copy it, or exclude the link"
+            problems.append(f"What a link leads to is still on the task's node: {advice}.")
+    elif omissions["count"]:
         log.warning("%s", message)
+    if problems:
+        details = omissions | {"conflicts": list(conflicts)}
+        raise BlanketError("\n".join(problems), "DOWNLOAD_FAILED", details)

@@ -17,8 +17,8 @@ SIGNED_NUMBER = re.compile(r"\s*[+-](?:(?:\d[\d.,]*|\.\d+)(?:[eE][+-]?\d+)?%?)?\
 Folder = tuple[str, ...]
 
 
-def save_items_table(session: Session, group: str, root: Path) -> None:
-    """Does nothing unless a member of an array has a result."""
+def save_items_table(session: Session, group: str, root: Path) -> list[Path]:
+    """Returns what it wrote, which is nothing unless a member of an array has a result."""
     try:
         arrays: dict[Folder, tuple[str, str | None]] = {}
         results: dict[Folder, Json] = {}
@@ -29,7 +29,7 @@ def save_items_table(session: Session, group: str, root: Path) -> None:
                     own = (*folder, str(one["index"]))
                     results[own] = one["result"]
         if not results:
-            return
+            return []
         rows: dict[Folder, Json] = {}
         for folder, (parent, step) in arrays.items():
             outer = _outer_columns(rows, folder)
@@ -40,8 +40,9 @@ def save_items_table(session: Session, group: str, root: Path) -> None:
     except BlanketError as error:
         # The members' files are saved by now.
         log.warning("left out %s: %s", NAME, error)
-        return
+        return []
     save(root / NAME, "".join(_lines(rows, results)).encode(errors="replace"))
+    return [root / NAME]
 
 
 def _array_members(

@@ -7,9 +7,10 @@ import errno
 import itertools
 import math
 import os
+import re
 import shutil
 import stat
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -19,6 +20,7 @@ from ._errors import log
 from ._git import is_in_repository, is_object
 from ._links import inner_text
 from ._record import Record
+from ._selection import left_out_of
 from ._uploads import RESERVED
 from ._versions import (
     MS_NS,
@@ -34,6 +36,8 @@ from ._versions import (
 from ._windows import make_writable
 
 NAME_BYTES_MAX = 255
+# Python and its tools renew these on every machine, so a conflict there loses no result.
+IN_CACHE = re.compile(r"(^|/)(__pycache__|\.(pytest|mypy|ruff)_cache)/")
 
 
 @dataclass
@@ -42,6 +46,7 @@ class Download:
 
     # The real path of the directory that the user named.
     top: Path
+    record: Record
     sent: Sent = NOTHING_SENT
     # A partial download lacks files that the task has.
     is_partial: bool = False
@@ -55,6 +60,46 @@ class Download:
     exclude: Sequence[str] = ()
     # The sizes of the virtual environments that were saved.
     environments: dict[Path, int] = field(default_factory=dict)
+    # The id of an array or a workflow run.
+    group: str | None = None
+    # With `created_at`: the destinations of the uploaded directories, and the SHA-256 of the file
+    # that was uploaded at a path, if any.
+    trees: Sequence[str] = ()
+    sent_hash: Callable[[str], str | None] = lambda _: None
+    # The paths that were saved, and the repositories that the task has.
+    written: list[Path] = field(default_factory=list)
+    repositories: set[Path] = field(default_factory=set)
+    # A sentence for each result that is not at its own path.
+    conflicts: list[str] = field(default_factory=list)
+
+    def save_record(self) -> None:
+        if self.is_source or self.group:
+            paths = (path.relative_to(self.top).as_posix() for path in self.written)
+            self.record.add(paths, self.group)
+
+    def set_aside_other_groups(self) -> None:
+        """Moves away what other groups left, so that a glob over the folders finds only one run."""
+        stale: set[Path] = set()
+        for name in self.record.of_other_groups(self.group) if self.group else ():
+            # A part of a repository is of no use.
+            before, repository, _ = name.partition("/.git/")
+            path = self.top / (before + repository)
+            if path not in self.repositories and path.parent.resolve() == path.parent:
+                backups = itertools.takewhile(os.path.lexists, _backup_names(path))
+                stale.update(one.relative_to(self.top) for one in (path, *backups))
+        if not stale:
+            return
+        place = _backup_name(self.top / ".earlier")
+        for path in stale:
+            for parent in reversed(path.parents):
+                (place / parent).mkdir((self.top / parent).stat().st_mode & 0o777, exist_ok=True)
+            (self.top / path).rename(place / path)
+        moved = paths_below(place)
+        for path in reversed(moved[1:]):
+            if is_directory(self.top / path) and not os.listdir(self.top / path):
+                (self.top / path).rmdir()
+        self.record.add((Path(place.name, one).as_posix() for one in moved), role="backup")
+        log.warning("moved the results of an earlier group to %s", place)
 
     @cached_property
     def is_source(self) -> bool:
@@ -121,7 +166,7 @@ class Download:
 class Merge:
     def __init__(self, directory: Path, download: Download | None = None):
         self.root = directory.resolve()
-        self._download = download or Download(self.root)
+        self._download = download or Download(self.root, Record(self.root))
         self.is_partial = self._download.is_partial
         self.is_source = self._download.is_source
         self.environments = self._download.environments
@@ -138,8 +183,12 @@ class Merge:
             if Path(origin) == self.root / name
         }
         self._holders = {above.as_posix() for one in self._left_out for above in Path(one).parents}
-        self._record = Record(self.root)
-        self._written: list[str] = []
+        self._record = self._download.record
+        self._trees = {
+            tree: left_out_of(self.root / tree)
+            for tree in (self._download.trees if self.root == self._download.top else ())
+            if is_directory(self.root / tree)
+        }
         self._edited = set(filter(self._is_edited, self._inputs))
         # A result must not look newer than an edit that the task has not seen.
         self.latest = sent.at if self._edited else math.inf
@@ -197,18 +246,28 @@ class Merge:
 
     def _is_unsent(self, name: str) -> bool:
         """Whether an upload in place left out this path, or something in it."""
-        if not self._left_out or not os.path.lexists(self.root / name):
+        if not (self._left_out or self._trees) or not os.path.lexists(self.root / name):
             return False
+        if self._trees:
+            paths = (Path(name, one).as_posix() for one in paths_below(self.root / name))
+            return any(map(self._was_left_out, paths))
         above = (one.as_posix() for one in [Path(name), *Path(name).parents])
         is_inside = name not in self._inputs and not self._left_out.isdisjoint(above)
         return is_inside or name in self._holders
 
+    def _was_left_out(self, name: str) -> bool:
+        """For a task that was looked up: the rules leave out this file, and the task lacks it."""
+        if name in RESERVED or is_directory(self.root / name) or self._record.has_result(name):
+            return False
+        is_left_out = any(
+            leaves_out(Path(name).relative_to(tree).as_posix())
+            for tree, leaves_out in self._trees.items()
+            if Path(tree) in Path(name).parents
+        )
+        return is_left_out and self._download.sent_hash(name) is None
+
     def run(self, new: Path) -> None:
-        try:
-            self._entry(new, ".")
-        finally:
-            if self.is_source and self.root == self._download.top:
-                self._record.add(self._written)
+        self._entry(new, ".")
 
     def _entry(self, new: Path, name: str) -> None:
         old = self.root / name
@@ -220,21 +279,29 @@ class Merge:
         elif name in self._touched:
             if not self._is_edited(name) and not old.is_symlink():
                 if self._record.has_result(name):
-                    self._written.append(name)
+                    self._download.written.append(old)
                 _copy_times(new.stat(), old)
         elif self.is_conflict(new, name):
-            kept = _backup_name(old, "task-")
-            _move(new, kept)
-            message = "conflict: kept your changes to %s, and saved the task's version as %s"
-            if self._is_unsent(name):
-                message = (
-                    "conflict: the task did not get your %s; kept it, and saved the task's as %s"
-                )
-            log.warning(message, old, kept.name)
+            self._save_beside(new, name)
         else:
-            paths = paths_below(new) if self.is_source else []
+            paths = paths_below(new)
             replace(new, old)
-            self._written += (Path(name, one).as_posix() for one in paths)
+            self._download.written += (old / one for one in paths)
+
+    def _save_beside(self, new: Path, name: str) -> None:
+        if IN_CACHE.search(name):
+            return
+        old = self.root / name
+        if self._is_unsent(name):
+            what = f"the task did not get your {old}"
+        elif (theirs := version_at(new)) and theirs.content == self._download.sent_hash(name):
+            # It is an input that only the user has changed.
+            return
+        else:
+            what = f"both you and the task changed {old}"
+        kept = _backup_name(old, "task-")
+        _move(new, kept)
+        self._download.conflicts.append(f"{what}; kept yours, and saved the task's as {kept.name}")
 
     def _directory(self, new: Path, name: str) -> None:
         old, seen = self.root / name, new.stat()
@@ -269,6 +336,7 @@ class Merge:
     def _repository(self, new: Path, name: str) -> None:
         """Takes all of the task's `.git` or nothing, because a mixture of two is damaged."""
         old = self.root / name
+        self._download.repositories.add(old)
         sent = {
             Path(path).relative_to(name): one.version
             for path, one in self._inputs.items()
@@ -299,8 +367,8 @@ class Merge:
         elif any(_is_rewritten_object(path, ours[path], theirs.get(path)) for path in ours):
             why = "the task changed a file in .git/objects, which may damage it"
         if why:
-            message = "did not update %s, because %s; for the task's, download to a new directory"
-            log.warning(message, old, why)
+            advice = "for the task's, download to a new directory"
+            self._download.conflicts.append(f"did not update {old}, because {why}; {advice}")
             return
         for path in objects:
             if (old / path).is_file():

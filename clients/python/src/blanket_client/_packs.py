@@ -73,4 +73,6 @@ def download_items(session: Session, newest: str, root: Path, download: Download
             folder = make_directory(root / str(item.index))
             for stream in STREAMS:
                 content = b"".join(bytes_of(data) for _, data in item.pieces(cluster, stream))
-                save(folder / f"blanket.{stream}.log", content)
+                path = folder.resolve() / f"blanket.{stream}.log"
+                save(path, content)
+                download.written.append(path)

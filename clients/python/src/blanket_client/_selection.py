@@ -4,6 +4,7 @@ A directory's path ends with a slash.
 """
 
 import os
+import re
 import subprocess
 import unicodedata
 from collections.abc import Callable, Container, Iterable, Sequence
@@ -93,6 +94,32 @@ def _as_if_named(gitignore: bool | None) -> Ignored:
     return "nothing" if gitignore is False else "if-repository"
 
 
+def left_out_of(root: Path) -> Callable[[str], bool]:
+    """Tells whether an upload of `root` leaves out a path, unless something names it."""
+
+    @cache
+    def scope_of(prefix: str) -> Scope | None:
+        directory = root / prefix
+        verdict: Verdict = "sent"
+        outer: Scope | None = top_scope(None, root == Path(os.path.realpath(".")), [])
+        if prefix:
+            outer = scope_of(_prefix_of(prefix))
+            verdict = outer.judge(prefix) if outer else "ignored"
+        if outer is None or verdict not in ("sent", "wanted"):
+            return None
+        return outer.enter(directory, prefix, os.path.lexists(directory / ".git"), verdict)
+
+    def is_left_out(path: str) -> bool:
+        scope = scope_of(_prefix_of(path))
+        return scope is None or scope.judge(path) not in ("sent", "wanted")
+
+    return is_left_out
+
+
+def _prefix_of(path: str) -> str:
+    return path[: path.rfind("/", 0, -1) + 1]
+
+
 def private_kind(name: str, is_directory: bool, is_tracked: Callable[[], bool]) -> Verdict | None:
     """A directory named `.env` is usually a virtual environment."""
     if name == ".git":
@@ -141,8 +168,7 @@ def _ask_git(directory: Path) -> list[str] | None:
     """The paths that Git ignores. None if the `.gitignore` files in the directory must decide."""
     listed = _git(directory, "ls-files -z --others --ignored --exclude-standard --directory")
     if listed is None:
-        is_inside = any(os.path.exists(one / ".git") for one in directory.resolve().parents)
-        if is_inside and not os.path.exists(directory / ".git"):
+        if not os.path.exists(directory / ".git") and _is_in_repository(directory.resolve()):
             raise _unknown_patterns(directory, "git cannot be run")
         return None
     paths = _paths_of(listed.stdout)
@@ -150,17 +176,30 @@ def _ask_git(directory: Path) -> list[str] | None:
         # Git also lists a directory that no pattern matches, if all of its files are listed after it.
         pairs = zip(paths, [*paths[1:], ""], strict=False)
         return [path for path, after in pairs if not (path[-1] == "/" and after.startswith(path))]
-    complaint = " ".join(listed.stderr.decode(errors="replace").split())
     # Git exits with the same code for every failure.
-    if "not a git repository" in complaint or "invalid gitfile format" in complaint:
+    if listed.returncode != 0 and not _is_in_repository(directory.resolve()):
         return None
     # Some versions of git fail below an ignored directory.
     if listed.returncode != 0:
         checked = _git(directory, "check-ignore -q .")
         if checked is None or checked.returncode != 0:
+            complaint = " ".join(listed.stderr.decode(errors="replace").split())
             raise _unknown_patterns(directory, complaint)
     log.warning("git ignores all of %s, so only the ignore files inside it apply", directory)
     return None
+
+
+def _is_in_repository(directory: Path) -> bool:
+    """Searches as Git does: upwards, on one file system, and up to the first `.git` that is a file."""
+    place, parent = directory / ".git", directory.parent
+    if os.path.isfile(place):
+        found = re.match(r"gitdir: ([^\r\n]+)", os.fsdecode(place.read_bytes()))
+        return found is not None and os.path.exists(directory / found[1] / "HEAD")
+    if all(os.path.exists(place / name) for name in ("HEAD", "objects", "refs")):
+        return True
+    if parent == directory or parent.stat().st_dev != directory.stat().st_dev:
+        return False
+    return _is_in_repository(parent)
 
 
 def _git(directory: Path, words: str) -> subprocess.CompletedProcess[bytes] | None:
@@ -170,7 +209,7 @@ def _git(directory: Path, words: str) -> subprocess.CompletedProcess[bytes] | No
         return subprocess.run(
             command,
             cwd=directory,
-            env=env | {"LC_ALL": "C"},
+            env=env,
             stdin=subprocess.DEVNULL,
             capture_output=True,
         )

@@ -2,26 +2,31 @@
 
 from __future__ import annotations
 
+import hashlib
 import math
+import os
 import re
 import time
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from datetime import datetime
+from functools import cache
 from pathlib import Path
 from typing import Any, Literal
+from urllib.parse import quote
 
 from ._blobs import send_missing, timeout_for
 from ._connection import Node
 from ._download import download_tarball, report
 from ._errors import BlanketError, Json, TaskFailed, log
 from ._exclude import read_patterns, warn_of_environments
-from ._http import ask, is_outage, patience
+from ._http import CHUNK_BYTES, ask, is_outage, patience, request
 from ._items_table import save_items_table
 from ._logs import Cursor, read_log, refuse_losses, text_of
 from ._merge import Download, make_directory
 from ._packs import download_items, items_of
 from ._plain import Identified
+from ._record import Record
 from ._results import Trust, check_kind, result_of, results_of
 from ._session import Session, has_ended
 from ._type_file import check_related, is_path, is_workflow, read_type_file, warn_of_unsent
@@ -189,30 +194,58 @@ class Task(Identified):
     ) -> Path:
         """Copies the task's directory. A local file that differs is kept as NAME.~1~.
 
-        An input that you edited after the submission stays in place. If the task's version is
-        needed too, it becomes NAME.~task-1~. `exclude` has patterns to leave out, such as ".venv".
+        A file that you edited after the submission, or that the upload left out, stays in place.
+        If the task wrote it too, its version becomes NAME.~task-1~, and BlanketError is raised at
+        the end. `exclude` has patterns to leave out, such as ".venv".
         """
         root = Path(directory)
         # Python 3.10 does not read the Z.
         created = datetime.fromisoformat(self.fields["createdAt"].replace("Z", "+00:00"))
         download = Download(
             root.resolve(),
+            Record(root),
             self._sent or NOTHING_SENT,
             is_partial=changed,
             exclude=read_patterns(exclude),
             created_at=None if self._sent else round(created.timestamp() * 1000),
             has_uploads=bool(self.fields["files"]),
             has_times="file-times" in self.fields["requires"],
+            group=self.id if self.fields["group"] else None,
         )
-        omissions = list(self._download(root, download))
-        if self.fields["group"]:
-            save_items_table(self._client, self.id, root)
+        if not self._sent and not self.fields["group"]:
+            download.trees = [one["path"] for one in self.fields["files"] if one.get("unpack")]
+            download.sent_hash = cache(self._sent_hash)
+        try:
+            omissions = list(self._download(root, download))
+            if self.fields["group"]:
+                download.written += save_items_table(self._client, self.id, download.top)
+        finally:
+            download.save_record()
+        download.set_aside_other_groups()
         if download.returned:
             message = "left out %d of the task's files, which it got from %s and did not change"
             log.warning(message, download.returned, root)
         warn_of_environments(download.environments)
-        report(omissions)
+        report(omissions, download.conflicts)
         return root
+
+    def _sent_hash(self, path: str) -> str | None:
+        """The SHA-256 of the file that was uploaded at this path. None if the cluster has none."""
+
+        def read(node: Node) -> str:
+            digest = hashlib.sha256()
+            target = f"/task/{self.id}/files/{quote(os.fsencode(path))}"
+            with request(node, "GET", target) as response:
+                while chunk := response.read(CHUNK_BYTES):
+                    digest.update(chunk)
+            return digest.hexdigest()
+
+        try:
+            return self._cluster.through(read)
+        except BlanketError as error:
+            if error.code in ("FILE_UNKNOWN", "FILES_GONE"):
+                return None
+            raise
 
     def _download(self, root: Path, download: Download) -> Iterator[Json]:
         """Yields what was left out of each archive."""

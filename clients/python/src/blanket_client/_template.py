@@ -12,7 +12,7 @@ import threading
 import time
 import zipfile
 from collections.abc import Iterable, Iterator, Sequence
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
 
@@ -21,6 +21,7 @@ import cloudpickle
 from . import _runner
 from ._blobs import Blob, blob_of, send_missing
 from ._client import Client, Submission
+from ._declared import declared_paths
 from ._errors import BlanketError, Json
 from ._ignore import parse_rules
 from ._options import with_caller
@@ -100,7 +101,10 @@ class Template:
     def _upload(self) -> None:
         read_at = time.time_ns()
         rules = parse_rules("__pycache__/")
-        files = uploads_of(self._dated, rules, self._undated, self._gitignore, self._current)
+        declared = partial(declared_paths, self._client.request, self._fields)
+        files = uploads_of(
+            self._dated, rules, self._undated, self._gitignore, self._current, declared
+        )
         for warning in warnings_of(files):
             self._client._warn_once(warning)
         uploads = [*files, Upload(RUNNER_FILE, _runner_zip())]

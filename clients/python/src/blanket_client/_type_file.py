@@ -63,14 +63,19 @@ def is_workflow(task: Json) -> bool:
     return bool(task.get("group") and task["group"]["kind"] == "workflow")
 
 
-def check_related(path: LocalPath, steps: list[Json]) -> None:
-    """Many projects have a flow.toml, and the wrong one would drop all of the run's steps."""
+def read_keys(path: LocalPath) -> Json | None:
     file = Path(path)
     try:
-        own = _parse(file, read_text(file, "TYPE_INVALID")).get("steps", {})
+        return _parse(file, read_text(file, "TYPE_INVALID"))
     except BlanketError:
         # The node reports bad syntax, and Python 3.10 may have no parser.
-        return
+        return None
+
+
+def check_related(path: LocalPath, steps: list[Json]) -> None:
+    """Many projects have a flow.toml, and the wrong one would drop all of the run's steps."""
+    file, keys = Path(path), read_keys(path)
+    own = None if keys is None else keys.get("steps", {})
     if steps and isinstance(own, dict) and not any(step["name"] in own for step in steps):
         raise _invalid(file, "it shares no step with this run; use submit() to start a new run")
 

@@ -9,13 +9,14 @@ import stat
 import sys
 import tarfile
 import zlib
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Any
 
 from ._blobs import Blob, blob_of, read_unchanged
+from ._declared import is_declared
 from ._errors import BlanketError, Json, log
 from ._hash_cache import cached
 from ._ignore import Rule
@@ -118,15 +119,18 @@ def uploads_of(
     undated: Sequence[Source] = (),
     gitignore: bool | None = None,
     current: str = ".",
+    find_declared: Callable[[], Sequence[str]] = list,
 ) -> list[Upload]:
     """`undated` are modules, which need their built files. `current` is the user's directory."""
     sources = [*dated, *undated]
     trees = [source for source in sources if os.path.isdir(source[0])]
     singles = [_file_upload(*source) for source in sources if source not in trees]
+    declared = find_declared() if any(tree in dated for tree in trees) else []
     parts = []
     for root, path in trees:
         taken = {Path(other) for _, other in sources}
-        scan = Scan(root, path, taken, gitignore if (root, path) in dated else False, current)
+        follows_git = gitignore if (root, path) in dated else False
+        scan = Scan(root, path, taken, follows_git, current, declared)
         room = (PARTS_MAX - len(singles)) // len(trees)
         *first, last = _tree_uploads(root, path, scan.run(rules), room)
         parts += [*first, replace(last, left_out=scan.unsent())]
@@ -238,6 +242,8 @@ class Scan:
     taken: Container[Path] = ()
     gitignore: bool | None = None
     current: str = "."
+    # The patterns of the paths that the task names.
+    declared: Sequence[str] = ()
     left_out: list[LeftOut] = field(default_factory=list)
     entries: list[Entry] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
@@ -298,14 +304,16 @@ class Scan:
                 self.problems.append(f"{found.path} ({error.strerror or error})")
 
     def _leaves_out(self, path: str, scope: Scope, verdict: Verdict) -> bool:
-        """Results in place are sent although Git ignores them, or the next run would start over."""
+        """Git cannot hold back results in place or declared paths, or a trainer would start over."""
         if verdict in ("sent", "wanted"):
             return False
         # Every download replaces these.
         if self.destination == "." and path.lower() in RESERVED:
             return True
         if verdict == "ignored" and (
-            self._record.has_result(path) or (path.endswith("/") and scope.has_wanted_in(path))
+            is_declared(self.declared, posixpath.join(self.destination, path))
+            or self._record.has_result(path)
+            or (path.endswith("/") and scope.has_wanted_in(path))
         ):
             return False
         self.left_out.append(LeftOut(path, verdict))

@@ -206,7 +206,7 @@ describe("the record", () => {
       expect((await run({ get: "out" }, { result: text })).inputs).toEqual(["data"]);
   });
 
-  test("is removed once its directory is gone, as is the lock of a dead process", async () => {
+  test("is removed once it is old and its directory is gone, as is the lock of a dead process", async () => {
     const { at, state, run } = await createRoundTrip();
     const records = join(state, "blanket/downloads");
     await run({ files: [], get: "out" });
@@ -215,6 +215,19 @@ describe("the record", () => {
     await run({ files: [], get: "out" });
     rmSync(at("out"), { recursive: true });
     await run({ files: [], get: "other" });
-    expect([existsSync(record), readdirSync(records).length]).toEqual([false, 1]);
+    expect([existsSync(record), readdirSync(records).length]).toEqual([true, 2]);
+    utimesSync(record, 5, 5);
+    for (let n = 0; n < 500; n += 1) writeFileSync(join(records, String(n)), "");
+    await run({ files: [], get: "other" });
+    expect(existsSync(record)).toBe(false);
+  });
+
+  test("is not taken over by the sources that its results are copies of", async () => {
+    const { at, write, run } = await createRoundTrip({ a: "1" });
+    utimesSync(at("a"), 5, 5);
+    await run({ get: "out" });
+    rmSync(at("out"), { recursive: true });
+    write({ b: "" });
+    expect((await run({}, { a: "2" })).backups).toEqual(["a.~1~"]);
   });
 });
