@@ -1,6 +1,7 @@
 """`snakemake --executor blanket`. Snakemake finds this package by its name."""
 
 import math
+import os
 import threading
 import uuid
 from collections.abc import AsyncIterator
