@@ -93,6 +93,23 @@ describe("a retry in a directory", { timeout: 120_000 }, () => {
     expect((await run("retry own --dry-run")).out).toContain("1 of 2 steps");
   });
 
+  test("compares the script of a pack and of a gang", async () => {
+    const run = project("kinds", {
+      "f.toml": `steps.fit = { command = "sh p.sh", array = "1-4", pack = 2 }
+        steps.both = { command = "sh g.sh", gang = 2 }\n${failing}`,
+      "p.sh": "true",
+      "g.sh": "true",
+    });
+    await run("submit ./f.toml --here -d --name kinds --wait");
+    expect((await run("retry kinds --dry-run")).out).toContain("1 of 3 steps");
+    write("kinds", { "p.sh": "touch packed", "g.sh": "touch ganged" });
+    await run("retry kinds --wait");
+    expect(["kinds/packed", "kinds/ganged"].map((path) => existsSync(at(path)))).toEqual([
+      true,
+      true,
+    ]);
+  });
+
   test("compares what uses names, for each member, and inside a nested run", async () => {
     const run = project("uses", {
       "stale_inner.toml": 'steps.a.command = "sh a.sh"\nsteps.b.command = "true"',
@@ -195,3 +212,32 @@ describe("a stored type", { timeout: 120_000 }, () => {
     expect((await run("submit sleep_task --follow")).out).toBe("MINE\n");
   });
 });
+
+test(
+  "a stopped node's step is repeated, and a restarted node mixes no versions",
+  { timeout: 180_000 },
+  async () => {
+    const late = (cwd: string) => `cwd = "${cwd}"\ncommand = "echo in ${cwd}"`;
+    const run = project("away", {
+      "f.toml": `steps.fit = { command = "sh fit.sh", tags = ["node:otter"] }
+      steps.last = { needs = ["fit"], command = "false" }`,
+      "fit.sh": "true",
+      "late.toml": late("/"),
+    });
+    await run("submit ./f.toml --here -d --name away --wait");
+    await run("apply late.toml");
+    await run("submit late -t node:otter --in 1h --name late");
+    await otter.kill("SIGTERM");
+    const { out, err } = await run("retry away --dry-run");
+    expect(out + err).toContain(`Changed for fit: possibly files in ${at("away")}`);
+
+    write("away", { "late.toml": late("/usr") });
+    otter = await otter.restart([]);
+    await run("apply late.toml", otter);
+    await otter.kill("SIGTERM");
+    otter = await otter.restart([]);
+    await run("edit late --in 0s");
+    expect((await run("wait late")).err).toContain("has changed its cwd");
+    expect((await run("retry late --follow")).out).toContain("in /usr\n");
+  },
+);

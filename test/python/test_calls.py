@@ -91,13 +91,16 @@ def test_here_takes_the_directory_environment_and_interpreter(client, monkeypatc
     assert found == [look("beside")] * 2
 
 
-def test_here_names_its_directory_as_a_node_does(tmp_path):
+def test_here_names_its_directory_as_a_node_does(tmp_path, monkeypatch):
     source = Path(__file__).parents[2] / "src/config/directory-id.ts"
     script = "console.log(await (await import(process.argv[1])).directoryId('.'))"
     command = ["node", "--input-type=module", "-e", script, source]
     expected = subprocess.check_output(command, cwd=tmp_path, text=True).strip()
-    fields = _options.with_caller({"here": True, "cwd": tmp_path})
+    monkeypatch.chdir(tmp_path)
+    fields = _options.with_caller({"here": True})
     assert fields["sealedEnvironment"]["BLANKET_CWD_ID"] == expected
+    named = _options.with_caller({"here": True, "cwd": tmp_path})
+    assert named["sealedEnvironment"]["BLANKET_CWD_ID"] == "any"
 
 
 def test_here_takes_the_umask_and_limits(client):
