@@ -5,6 +5,7 @@ export const taskCauses = [
   "already-exists",
   "exit-code",
   "signal",
+  "background-jobs",
   "out-of-memory",
   "node-out-of-memory",
   "pids-limit",
@@ -21,6 +22,8 @@ export const taskCauses = [
   "given-up",
   "node-lost",
   "outcome-unknown",
+  // Why it will fail.
+  "command-failed",
   // Why it is held.
   "no-quorum",
   "voters-removed",

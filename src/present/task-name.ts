@@ -1,3 +1,4 @@
+import { typedComment } from "../core/task-type/shebang.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { harmless } from "./harmless.ts";
 
@@ -6,8 +7,6 @@ const charactersMax = 1_000;
 
 /** Stands for a command that the caller may not see. */
 export const privateName = "(private)";
-
-const typedComment = "# blanket run: ";
 
 /** Puts the command as it was typed in a comment before `line`, where `commandText` finds it. */
 export function withTypedCommand(line: string, typed: string): string {

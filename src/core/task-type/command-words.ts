@@ -18,13 +18,25 @@ export interface Call {
   readonly hasSentences?: boolean;
 }
 
+/** A call of a shell script, with its place in the script. */
+export interface PlacedCall extends Call {
+  /** Its first word that is no keyword, as it is written. */
+  readonly first: string;
+  /** The operators around it, such as `|` or a newline. Empty at either end of the script. */
+  readonly before: string;
+  readonly after: string;
+  /** The offsets of its first word and of `after`. */
+  readonly start: number;
+  readonly end: number;
+}
+
 const quoted = String.raw`\$'(?:\\[^]|[^'\\])*'?|'[^']*'?|"(?:\\[^]|[^"\\])*"?|\x60[^\x60]*\x60?`;
 const nested = String.raw`[$=<>]\((?:[^()]|\([^()]*\))*\)*|\$\{[^}]*\}?`;
 const wordPart = String.raw`${quoted}|${nested}|\\[^]?|[^\s;&|()<>]`;
 const redirection = String.raw`[\d&]?[<>]+(?!\()&?(?:${wordPart})*`;
 /** A comment, a word, or an operator. */
 const token = new RegExp(
-  String.raw`(#.*)|\\\n|(${redirection}|(?:${wordPart})+)|(\|\||&&|[;&|()\n])`,
+  String.raw`(#.*)|\\\n|(${redirection}|(?:${wordPart})+)|(\|[|&]|&&|[;&|()\n])`,
   "g",
 );
 
@@ -32,27 +44,45 @@ const assignment = /^\w+(?:\[[^\]]*\])?\+?=/;
 const plainProgram = /^(?:(?:[\w.~+/-]|\$\w+|\$\{\w+\})*\/)?(?:\w[\w.+-]*|[.:]|\[\[?)$/;
 const launcher =
   /^(?:sudo|env|exec|nice|nohup|time|command|if|then|elif|else|while|until|do|[{!])$/;
+const opener = /^(?:time|if|then|elif|else|while|until|do|[{!])$/;
 /** They prepare a job, and say nothing about it. */
 const setup = /^(?:cd|set|export|umask|ulimit|source|test|trap|[.:]|\[\[?)$/;
 const keyword = /^(?:for|case|function|fi|done|esac)$/;
 
 export function callsIn(script: string, isShell = true): readonly Call[] {
   if (!isShell || otherLanguageOf(script) !== undefined) return callsInOtherLanguage(script);
-  const calls: Call[] = [];
+  const { calls, comments } = splitScript(script);
+  return [...calls, ...comments];
+}
+
+export function splitScript(script: string): {
+  readonly calls: readonly PlacedCall[];
+  readonly comments: readonly Call[];
+} {
+  const calls: PlacedCall[] = [];
+  const comments: Call[] = [];
   const tokens = new RegExp(token);
   let words: string[] = [];
   let texts: string[] = [];
   let line = "";
-  function endCall(isPiped: boolean): void {
-    if (words.length + texts.length > 0) calls.push(callOf(words, texts, isPiped));
+  let before = "";
+  let start = 0;
+  function endCall(after: string, end: number): void {
+    const isEmpty = words.length + texts.length === 0;
+    const first = words.find((word) => !opener.test(word)) ?? "";
+    if (!isEmpty)
+      calls.push({ ...callOf(words, texts, after === "|"), first, before, after, start, end });
+    // A line may end after an operator.
+    if (!isEmpty || after !== "\n") before = after;
     words = [];
     texts = [];
   }
   for (let found = tokens.exec(script); found !== null; found = tokens.exec(script)) {
     const [, comment, word, operator] = found;
     if (comment !== undefined)
-      calls.push({ program: undefined, launchers: [], words: [comment], isProse: true });
+      comments.push({ program: undefined, launchers: [], words: [comment], isProse: true });
     if (word !== undefined) {
+      if (words.length === 0) start = found.index;
       words.push(word);
       line += ` ${word}`;
     }
@@ -62,10 +92,10 @@ export function callsIn(script: string, isShell = true): readonly Call[] {
       tokens.lastIndex += document.length;
       line = "";
     }
-    if (operator !== undefined) endCall(operator === "|");
+    if (operator !== undefined) endCall(operator === "|&" ? "|" : operator, found.index);
   }
-  endCall(false);
-  return calls;
+  endCall("", script.length);
+  return { calls, comments };
 }
 
 /** Its strings count as arguments. Plain words outside them are code, which a traceback names. */

@@ -1,0 +1,151 @@
+// A script runs as in the user's own bash, but succeeds only if none of its commands failed
+// unchecked, and its background jobs have ended. @see docs/shell.md
+
+import { type PlacedCall, splitScript } from "./command-words.ts";
+import type { Environment } from "./environment.ts";
+import { hasShebang, scriptOf, typedComment } from "./shebang.ts";
+import { scanShell } from "./shell-scan.ts";
+import { type ScriptTraits, shellCode } from "./shell-traps.ts";
+import { quoteWord } from "./template.ts";
+
+/** Has the shell code, which keeps that out of `ps` and out of bash's own messages. */
+const codeVariable = "BLANKET_SHELL_CHECKS";
+
+/** Lets the DEBUG trap see the last pipeline of a script or an `eval`, and keeps the status. */
+const tail = "\n\n{ blanket_pass; } 2>/dev/null";
+
+/** How a list of commands runs its items. */
+const evalItem = 'eval "$BLANKET_ITEM"';
+
+export interface Script {
+  readonly command: string;
+  /** The variables that `command` needs besides the task's own. */
+  readonly variables: Environment;
+}
+
+/**
+ * Adds the checks to a command for bash. Without bash it runs unchecked. With `isOwnVerdict`, only
+ * its background jobs are checked.
+ */
+export function withChecks(command: string, given: Environment, isOwnVerdict: boolean): Script {
+  const script = scriptOf(command, given);
+  const item = script.includes(evalItem) ? (given["BLANKET_ITEM"] ?? "") : "";
+  const scripts = item === "" ? [script] : [script, item];
+  const traits = traitsOf(scripts, isOwnVerdict);
+  const isNeeded = traits.isWatched || traits.hasJobs;
+  if (!isNeeded || !scripts.every(isComplete)) return { command, variables: {} };
+
+  const prepare = (text: string) => (traits.isWatched ? withStops(text, traits.kills) : text);
+  const isInVariable = script !== command;
+  const code = [
+    `unset ${codeVariable}; blanket_tail=${quoteWord(tail)}`,
+    ...(isInVariable ? replacement("script", script, prepare(script)) : []),
+    ...replacement("item", item, prepare(item)),
+    shellCode(traits),
+  ];
+  const body = isInVariable ? evalOf("script", "DEFAULT_COMMAND") : prepare(script) + tail;
+  return {
+    command: `${opening} ${body}\n\n{ blanket_end; } 3>&2 2>/dev/null`,
+    variables: { [codeVariable]: code.join("\n") },
+  };
+}
+
+/** On the script's first line, so that the shell's messages keep their line numbers. */
+const opening = `blanket_pass() { return; }; blanket_end() { return; }; blanket_base=$LINENO; eval "\${BASH_VERSION:+$${codeVariable}}";`;
+
+/** The variable keeps its value, because the script may read it. */
+function replacement(setting: string, value: string, prepared: string): readonly string[] {
+  return prepared === value ? [] : [`blanket_${setting}=${quoteWord(prepared)}`];
+}
+
+function evalOf(setting: string, variable: string): string {
+  return `eval "\${blanket_${setting}-$${variable}}\${blanket_tail-}"`;
+}
+
+const readsStatus = /\$\{?\?|\bPIPESTATUS\b|\btrap\b[^\n]*\b(?:ERR|DEBUG|RETURN)\b/;
+const endsByExit = /(?:^|[;\n])\s*exit(?:[ \t]+[^\s;&|]+)?[;\s]*$/;
+const singleAmpersand = /(?<![&|<>;])&(?![&>])/;
+const substitution = /\$\((?!\()|[<>]\(|`/;
+const functionOrSource = /\(\s*\)|\b(?:function|source)\b|(?:^|[\s;&|({])\.\s/;
+const wordAfterPipe = /(?<!\|)\|(?!\|)&?[\s\\]*([^\s;&|()`]*)/g;
+
+/** Text in quotes counts too, because it may be a substitution. */
+function traitsOf(scripts: readonly string[], isOwnVerdict: boolean): ScriptTraits {
+  const calls = scripts.flatMap((script) => splitScript(script).calls);
+  const texts = scripts.map((script) => script.replaceAll(/^[ \t]*#.*$/gm, "").trim());
+  const text = texts.join("\n");
+  const hasCoprocess = /\bcoproc\b/.test(text);
+  const hasJobs = hasCoprocess || singleAmpersand.test(text);
+  const isList = calls.slice(1).some(({ before }) => before !== "&&" && before !== "||");
+  const mayHideFailure = isList || hasJobs || substitution.test(text);
+  const judgesItself =
+    scripts.some(hasShebang) || readsStatus.test(text) || texts.some((one) => endsByExit.test(one));
+  return {
+    isWatched: mayHideFailure && !isOwnVerdict && !judgesItself,
+    hasJobs,
+    kills: hasCoprocess || (hasJobs && /\b(?:p?kill|killall)\b/.test(text)),
+    exits: /\bexit\b/.test(text),
+    hasCalls: functionOrSource.test(text),
+    piped: [...text.matchAll(wordAfterPipe)].map(([, word = ""]) => word),
+    started: calls.flatMap(({ after, before, first }) =>
+      after === "&" && !isJoining(before) ? first : [],
+    ),
+    linesBefore: scripts[0]?.startsWith(typedComment) ? 1 : 0,
+  };
+}
+
+function isJoining(operator: string | undefined): boolean {
+  return operator === "&&" || operator === "||" || operator === "|";
+}
+
+/** Whether a line after the script would not become a part of its last command. */
+function isComplete(script: string): boolean {
+  const [place] = scanShell(`${script}\n\n\0`, "bash");
+  const last = splitScript(script).calls.at(-1);
+  const isOpen = isJoining(last?.after) || /(?<!\\)\\$/.test(script);
+  return (place === "word" || place === "unknown") && !isOpen;
+}
+
+/** Adds commands that do nothing, at the places where the DEBUG trap would otherwise not run. */
+function withStops(script: string, kills: boolean): string {
+  const calls = splitScript(script).calls.filter((call) => !isInPattern(script, call));
+  const stops = calls.flatMap((call) => stopsOf(call, kills));
+  const parts = [0, ...stops.map(({ at }) => at)].map((from, n) =>
+    script.slice(from, stops[n]?.at),
+  );
+  // The scanner knows more of the grammar, such as arithmetic.
+  const places = scanShell(parts.join(" \0 "), "bash");
+  return parts
+    .map((part, n) => part + (places[n] === "word" ? (stops[n]?.text ?? "") : ""))
+    .join("")
+    .replaceAll(evalItem, () => evalOf("item", "BLANKET_ITEM"));
+}
+
+/** In `done|ok)` of a `case`, or in `[[ $x =~ (a & b) ]]`, the operators are part of a pattern. */
+function isInPattern(script: string, { start, end }: PlacedCall): boolean {
+  const lineStart = script.lastIndexOf("\n", end - 1) + 1;
+  const line = script.slice(lineStart, end);
+  const isInTest = line.lastIndexOf("[[") > line.lastIndexOf("]]");
+  return (
+    isInTest || /^done(?:\s*\|\s*(?:"[^"]*"|'[^']*'|[^\s|()"'])+)+\s*\)/.test(script.slice(start))
+  );
+}
+
+/** They use none of our functions, because the script may export a function that has them. */
+const doNothing = '{ : "$_"; } 2>/dev/null';
+const keepStatus = "(exit $?) 2>/dev/null";
+
+function stopsOf({ first, before, after, start, end }: PlacedCall, kills: boolean) {
+  const isJob = after === "&";
+  const isLoopInSubshell = first === "done" && (isJob || after === "|");
+  const stops = [];
+  // Such a loop runs no EXIT trap.
+  if (isLoopInSubshell && !kills)
+    stops.push({ at: start, text: `${keepStatus} && ${doNothing}; ` });
+  // Bash has no statuses for a pipeline in the background. This one runs in a subshell's foreground.
+  if (isJob && before === "|" && !kills)
+    stops.push({ at: end, text: ` && ${doNothing} || ${keepStatus} ` });
+  // The next command may be a subshell that replaces `$!`.
+  if (isJob) stops.push({ at: end + 1, text: ` ${doNothing};` });
+  return stops;
+}

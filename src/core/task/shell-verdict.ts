@@ -1,0 +1,64 @@
+// Reads what the checks of a script have reported, and decides what that means for its attempt.
+
+import type { Reason } from "../causes.ts";
+import { limits } from "../limits.ts";
+import type { Outcome } from "../register/value.ts";
+import { splitScript } from "../task-type/command-words.ts";
+
+export interface ShellFailure extends Reason {
+  /** Absent for background jobs that outlived the shell. */
+  readonly exitCode?: number;
+}
+
+/** A failure in a script that still runs. */
+export interface LiveFailure {
+  readonly attempt: number;
+  readonly text: string;
+}
+
+/** A report has one short line, unless several subshells have failed at once. */
+export const failureBytesMax = 1_024;
+
+/** Undefined if the report is empty. It names no argument, because alerts quote reasons. */
+export function readFailure(report: string): ShellFailure | undefined {
+  const [, code, line = "", command = ""] =
+    /^(jobs|\d{1,3}) (\d{1,9})(?: (.*))?/.exec(report) ?? [];
+  if (code === undefined) return undefined;
+  const program = splitScript(command).calls[0]?.program;
+  if (code === "jobs") return backgroundJobs(program === undefined ? [] : [program]);
+  const what =
+    line === "0" ? "a background job failed" : `${program ?? "a command"} failed on line ${line}`;
+  const text = `${what}; to allow that, write { COMMAND || true; }`;
+  return { cause: "exit-code", text, exitCode: Number(code) };
+}
+
+export function backgroundJobs(names: readonly string[]): Reason {
+  const programs = [...new Set(names)].slice(0, limits.leftoverNamesMax).join(", ");
+  const jobs = programs === "" ? "background jobs" : `background jobs (${programs})`;
+  const text = `its shell ended before its ${jobs}; add "wait" to let them finish, or "kill $(jobs -p); wait" to stop them`;
+  return { cause: "background-jobs", text };
+}
+
+type End = Pick<Outcome, "kind" | "exitCode" | "signal" | "reason" | "cause">;
+
+/** Whether the shell came to its end by itself, so that its report counts. */
+function hasShellExited({ kind, exitCode, signal, cause }: End): boolean {
+  const isPlain = cause === undefined || cause === "exit-code" || cause === "completed";
+  return (
+    isPlain &&
+    signal === undefined &&
+    exitCode !== undefined &&
+    kind !== "timedout" &&
+    kind !== "stopped"
+  );
+}
+
+/** A script that failed keeps its own exit code. An error never has the code 0. */
+export function withFailure<E extends End>(end: E, failure: ShellFailure | undefined): E {
+  if (failure === undefined || !hasShellExited(end)) return end;
+  const { exitCode: own, ...rest } = end;
+  if (own !== 0 && failure.exitCode === undefined) return end;
+  const exitCode = own || failure.exitCode;
+  const { cause, text: reason } = failure;
+  return { ...rest, kind: "error", ...(exitCode && { exitCode }), reason, cause } as E;
+}

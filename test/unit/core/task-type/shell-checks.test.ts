@@ -1,0 +1,216 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+
+import { describe, test } from "vitest";
+
+import { evalCommand } from "../../../../src/core/task-type/shebang.ts";
+import { withChecks } from "../../../../src/core/task-type/shell-checks.ts";
+import { failureName } from "../../../../src/core/task-type/shell-traps.ts";
+import { readFailure, withFailure } from "../../../../src/core/task/shell-verdict.ts";
+import { needs } from "../../../support/needs.ts";
+import { shellTable } from "../../../support/shell-cases.ts";
+
+needs("bash", "dash", "setsid");
+
+const crash = "sh -c 'exit 3'";
+const talker = `sh -c 'trap "" PIPE; exec seq 1000000' 2>/dev/null`;
+
+/** Runs a command in an empty directory, and kills what it leaves. */
+async function run(command, variables, { shell = "bash", hasDirectory = true } = {}) {
+  const root = await mkdtemp(`${tmpdir()}/blanket-shell-`);
+  mkdirSync(`${root}/work`);
+  const BLANKET_OUTPUT = hasDirectory ? `${root}/blanket.output` : "blanket.output";
+  const redirected = ["-c", 'exec "$@" >../stdout 2>../stderr', "sh", shell, "-c", command];
+  const child = spawn("sh", redirected, {
+    cwd: `${root}/work`,
+    env: { PATH: process.env.PATH, BLANKET_OUTPUT, ...variables },
+    stdio: "ignore",
+    detached: true,
+  });
+  const [exitCode] = await once(child, "exit");
+  const read = (name) =>
+    existsSync(`${root}/${name}`) ? readFileSync(`${root}/${name}`, "utf8") : "";
+  const end = { kind: exitCode === 0 ? "success" : "error", exitCode };
+  const outcome = withFailure(end, readFailure(read(failureName)));
+  const output = { stdout: read("stdout"), stderr: read("stderr") };
+  await once(spawn("sh", ["-c", `kill -9 -${child.pid}`], { stdio: "ignore" }), "exit");
+  await rm(root, { recursive: true });
+  return { exitCode, outcome, output };
+}
+
+function runChecked(command, given = {}, options = {}) {
+  const checked = withChecks(command, given, options.isOwnVerdict ?? false);
+  return run(checked.command, { ...given, ...checked.variables }, options);
+}
+
+const cases = [
+  ...shellTable,
+  // The line and the program.
+  [`echo a\n\nMODE=1 ${crash}\nfalse\necho b`, "sh failed on line 3"],
+  [`echo a | ${crash} | cat; echo b`, "sh failed on line 1"],
+  [`${crash} |& cat |\n cat`, "sh failed on line 1"],
+  [`true\necho a | ${crash}\necho b`, "sh failed on line 2"],
+  [`true\n${crash} | while read x; do :; done`, "sh failed on line 2"],
+  ["f() { return 4; }\nf\necho b", "f failed on line 2"],
+  ["source ./missing; echo b", "source failed on line 1"],
+  ["true\n(exit 4)\necho b", "a command failed on line 2"],
+  ["true | true\nfalse && echo b", "false failed on line 2"],
+  [`${crash} | cat || true`, "sh failed on line 1"],
+  ["set -eu\nfalse\necho b", "false failed on line 2"],
+  ["false; exec true", "false failed on line 1"],
+  ["false; [ -f none ] && exit 0; echo b", "false failed on line 1"],
+  ["false; if true; then exit 0; fi"],
+  ["false; finish() { exit 0; }; finish"],
+  ["false; (exit 0); echo b", "false failed on line 1"],
+  ["# $? is not read\nfalse\necho b", "false failed on line 2"],
+  // Subshells.
+  ["{ false; echo a; } 2>&1 | tee log", "false failed on line 1"],
+  [`(cd .; ${crash} | cat); echo b`, "sh failed on line 1"],
+  [`for i in 1; do ${crash} | cat; done | cat`, "sh failed on line 1"],
+  [`{ echo a; ${crash} | cat; } | cat`, "sh failed on line 1"],
+  [
+    "set -e; for i in 1 2; do echo $i | cat; [ $i = 3 ] && echo a; done | cat || true; echo b",
+    "line 1",
+  ],
+  ["f() { for i in 1; do echo a | cat; done | cat & wait $!; }; export -f f; bash -c f; echo b"],
+  ["sum=$(cat missing | cksum); echo $sum", "cat failed on line 1"],
+  ["echo $(cat missing)", "cat failed on line 1"],
+  ["while read x; do :; done < <(cat missing)", "cat failed on line 1"],
+  ['if [ -z "$(false)" ]; then echo a; fi; (false; true) || true; x=$(false) || echo b'],
+  ["{ seq 1000000; seq 9; } | head -1; x=$(seq 1000000 | head -1); echo $x"],
+  // Readers that end early.
+  [`${talker} | head -1; echo a | cat | cat; for i in 1; do :; done; true & wait`],
+  [`for i in 1 2; do ${talker} | cat | head -1; done`],
+  [`${talker} | grep -qw 5 && echo found`],
+  [`${talker} | head -1; false | tee log`, "false failed on line 1"],
+  ["no_such | head -1", "no_such failed on line 1"],
+  // A status that is a value.
+  ["i=0; ((i++)); let j=0; IFS= read -r -d '' text <<< a; echo $i $text"],
+  ["! true; while false; do :; done; false && echo a; echo b"],
+  // Background jobs.
+  [`${crash} | tee log & sleep 0.2; sleep 0.2; wait`, "sh failed on line 1"],
+  [`echo a | ${crash} & wait`, "sh failed on line 1"],
+  [`(${crash} | tee log) & wait`, "sh failed on line 1"],
+  [`${crash} & (sleep 0.1) & sleep 0.3; wait`, "sh failed on line 1"],
+  ["(exit 3) & wait", "a background job failed"],
+  [`echo a | ${crash} & wait; pkill -0 -x none || true`, "a background job failed"],
+  [`${crash} &\npid=$!\nwait $pid\necho b`, "sh failed on line 1"],
+  [`${crash} & a=$!; true & wait $a $!`, "sh failed on line 1"],
+  [`${crash} & sleep 0.3`, "sh failed on line 1"],
+  ["no_such 2>/dev/null & wait", "no_such failed on line 1"],
+  [`trap 'kill $(jobs -p) 2>/dev/null' EXIT; ${crash} & wait`, "sh failed on line 1"],
+  [`${crash} & wait $! || echo handled; wait`],
+  ["sleep 60 & pid=$!; sleep 0.2; kill $pid; wait $pid 2>/dev/null; echo b"],
+  ["(cd / && sleep 60) & sleep 0.1; kill $!; wait 2>/dev/null"],
+  ["trap 'kill $pid' EXIT; sleep 60 & pid=$!; sleep 0.2"],
+  ["trap 'echo saved' USR1; (sleep 0.2; kill -USR1 $$; sleep 60) & wait; echo b; kill %1"],
+  ["exec 3> >(cat); true & wait $!; echo b"],
+  ["sleep 0.2 & true"],
+  ["sleep 60 & if true; then exit 0; fi", "background jobs (sleep)"],
+  ["sleep 60 & echo $?", "its shell ended before its background jobs"],
+  ["#!/bin/bash\nsleep 60 &", "its shell ended before its background jobs"],
+  // Nothing of the checks shows.
+  ["true & set -x; echo a; wait; false || echo b"],
+  [
+    "set -- a b; [[ ab =~ (b) ]]; echo x y; echo $_ $# $0 $LINENO ${BASH_REMATCH[1]}; env | grep -c ^BLANKET_S || true",
+  ],
+  ["set -euC; IFS=:; echo a | cat; true & true & wait; echo b"],
+  ["trap 'echo bye >&2; false' EXIT; echo a; echo b"],
+  ["echo a; cat <<EOF\nb | c & d"],
+  ["case a in a|b) echo $((1 | 2 & 3)); ((1 | 2 & 3));; esac; echo 'a | b & c'"],
+  [
+    "case ok in\n done | 'a b' | ok) echo a;;\nesac; [[ 'a & b' =~ (a & b) ]] && echo b; true & wait",
+  ],
+  ["shopt -s extglob\necho @(a|b)"],
+];
+
+const forms = {
+  type: (script) => [script, {}],
+  run: (script) => [evalCommand, { DEFAULT_COMMAND: script }],
+};
+
+describe.concurrent.each(Object.keys(forms))("as the command of a %s", (form) => {
+  test.for(cases)("%j", async ([script, reason], { expect }) => {
+    const [command, given] = forms[form](script);
+    const [plain, checked] = await Promise.all([run(command, given), runChecked(command, given)]);
+    expect(checked.output).toEqual(plain.output);
+    if (reason === undefined) expect(checked.outcome).toEqual({ kind: "success", exitCode: 0 });
+    else
+      expect(checked.outcome).toMatchObject({
+        kind: "error",
+        reason: expect.stringContaining(reason),
+      });
+  });
+});
+
+describe.concurrent("the checks", () => {
+  test.for(["true", "cd . && python train.py 'a; b' 2>&1 || true", "# a | b\necho $((1 + 2))\n"])(
+    "leave %j as it is, because its exit code says all",
+    (command, { expect }) => {
+      expect(withChecks(command, {}, false)).toEqual({ command, variables: {} });
+    },
+  );
+
+  test.for(["echo a; true &&", "echo a; true | # b", "echo a; echo 'b"])(
+    "do not complete %j",
+    async (command, { expect }) => {
+      expect(await runChecked(command)).toEqual(await run(command, {}));
+    },
+  );
+
+  test("keep the script's own exit code, or else give that of the first failure", async ({
+    expect,
+  }) => {
+    expect((await runChecked(`false; ${crash}`)).outcome).toMatchObject({ exitCode: 3 });
+    expect((await runChecked("true; false && true")).outcome).toEqual({
+      kind: "error",
+      exitCode: 1,
+    });
+    expect(await runChecked(`${crash}; false; true`)).toMatchObject({ exitCode: 3 });
+  });
+
+  test("name no argument", async ({ expect }) => {
+    const { outcome } = await runChecked(
+      "PIN=1234 sudo -p hunter2 2>/dev/null; hunter2=$(false); :",
+    );
+    expect(outcome).toMatchObject({ kind: "error", cause: "exit-code" });
+    expect(outcome.reason).not.toMatch(/1234|hunter2/);
+  });
+
+  test("see the last pipeline of an item that is a command", async ({ expect }) => {
+    const DEFAULT_COMMAND = '# blanket run: {}\nif false; then :; else eval "$BLANKET_ITEM"; fi';
+    const runItem = (BLANKET_ITEM) => runChecked(evalCommand, { DEFAULT_COMMAND, BLANKET_ITEM });
+    expect((await runItem(`${crash} | cat`)).outcome.reason).toContain("sh failed on line 1");
+    expect((await runItem(`${crash} | cat & wait`)).outcome.reason).toContain(
+      "sh failed on line 1",
+    );
+    expect((await runItem("false; echo $?")).outcome.kind).toBe("success");
+  });
+
+  test("report a failure after the script has deleted its directory's files", async ({
+    expect,
+  }) => {
+    const { outcome } = await runChecked(`false; rm ../${failureName}`);
+    expect(outcome.reason).toContain("false failed on line 1");
+  });
+
+  test("tell an external worker by the exit code and the log", async ({ expect }) => {
+    const { exitCode, output } = await runChecked(`\n${crash}; true`, {}, { hasDirectory: false });
+    expect(exitCode).toBe(3);
+    expect(output.stderr).toContain("line 2");
+  });
+
+  test("leave the verdict to a shell that is not bash", async ({ expect }) => {
+    expect(await runChecked("false; echo a", {}, { shell: "dash" })).toMatchObject({ exitCode: 0 });
+    expect(await runChecked(`true; ${crash}`, {}, { shell: "dash" })).toMatchObject({
+      exitCode: 3,
+    });
+  });
+
+  test("let a daemon stay", async ({ expect }) => {
+    expect((await runChecked("setsid sleep 3 & sleep 0.2")).outcome.kind).toBe("success");
+  });
+});
