@@ -44,11 +44,16 @@ export function createClusterServices(tasks: TaskServices) {
         );
       }
     },
-    progress({ id, percent, note, pack }) {
+    progress({ id, percent, note, pack, failure }) {
       // Ignore progress for a closed or unknown task: nothing would ever free the entry.
       const phase = replica.live(id)?.working.decided.value.phase;
       if (phase === undefined || phase === "CLOSED") return;
-      runs.progress.setRemote(id, { percent, note, ...(pack && { pack }) });
+      runs.progress.setRemote(id, {
+        percent,
+        note,
+        ...(pack && { pack }),
+        ...(failure && { failure }),
+      });
     },
   });
 

@@ -2,7 +2,6 @@ import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { StartLine } from "../contract/keeper/protocol.ts";
 import type { Reason } from "../core/causes.ts";
 import type { RunControl } from "../core/driver/control.ts";
-import { limits } from "../core/limits.ts";
 import { pidsLimitReached, survivedKills } from "../core/resources/breach.ts";
 import { graceRanOut } from "../core/stop/grace.ts";
 import type { Stop } from "../core/stop/stop.ts";
@@ -12,6 +11,7 @@ import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
 import type { Confinement, Guard } from "./limits/guard.ts";
 import type { Loss } from "./output/disk.ts";
 import type { Output } from "./output/output.ts";
+import { killedJobs, type Leftover, leftoverText } from "./process/background-jobs.ts";
 import { readProcess, sparingNoncePrefix } from "./process/processes.ts";
 import type { ChildExit } from "./process/spawner.ts";
 import { nothing } from "./timer.ts";
@@ -45,8 +45,8 @@ export interface Run extends RunName {
   stop?: Stop;
   /** A cancellation or timeout that came after the command had exited. */
   lateStopCause: "stopped" | "timedout" | undefined;
-  /** The program names, by pid, of the processes that outlived the command and had to be killed. */
-  killedLeftovers: Map<number, string> | undefined;
+  /** The processes that outlived the command and had to be killed, by pid. */
+  killedLeftovers: Map<number, Leftover> | undefined;
   /** All processes are gone. The run ends when its output is written. */
   isGone: boolean;
   output: Output | undefined;
@@ -230,11 +230,19 @@ function causeOf(run: Run, loss: Loss | undefined): Pick<RunEnd, "cause"> & Chil
   if (stop === "breached" || (stop === undefined && breach !== undefined)) {
     return { cause: "exited", signal: "SIGKILL" };
   }
+  if (stop === undefined && abandonedJobs(run) !== undefined) return { cause: "exited" };
   return { cause: stop ?? (isChild ? "exited" : "lost"), ...exit };
 }
 
+/** A command that has failed keeps its own outcome. */
+function abandonedJobs({ exit, killedLeftovers, control }: Run): Reason | undefined {
+  if (exit?.exitCode !== 0 || killedLeftovers === undefined || control) return undefined;
+  return killedJobs([...killedLeftovers.values()]);
+}
+
 function breachesOf(run: Run, cause: RunEnd["cause"]): readonly Reason[] {
-  const breaches = run.breach === undefined ? [] : [run.breach];
+  const first = run.breach ?? (cause === "exited" ? abandonedJobs(run) : undefined);
+  const breaches = first === undefined ? [] : [first];
   if (run.wasForkRefused && (cause !== "exited" || run.exit?.exitCode !== 0)) {
     breaches.push(pidsLimitReached(run.confinement?.limits.pids));
   }
@@ -248,7 +256,8 @@ function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): re
   if (cause === "lapsed")
     reasons.push("The attempt's lease expired because its node was cut off from the cluster.");
   if (oomKills !== undefined && breach === undefined) reasons.push(survivedKills(oomKills.count));
-  if (killedLeftovers !== undefined) reasons.push(leftoverText([...killedLeftovers.values()]));
+  if (killedLeftovers !== undefined && abandonedJobs(run) === undefined)
+    reasons.push(leftoverText([...killedLeftovers.values()]));
   if (loss !== undefined) {
     const amount = loss.bytes > 0 ? `${loss.bytes} bytes` : "some";
     reasons.push(`Could not write ${amount} of the output to the log (${loss.code}).`);
@@ -266,12 +275,6 @@ function stopReasons(run: Run): string[] {
   if (dismissal !== undefined) return [dismissal];
   const wouldMoreHelp = stop?.isKilled && !stop.isHurried && killGraceMs > 0 && !isExec(run);
   return wouldMoreHelp ? [graceRanOut(killGraceMs)] : [];
-}
-
-export function leftoverText(names: readonly string[]): string {
-  const count = names.length === 1 ? "1 process" : `${names.length} processes`;
-  const programs = [...new Set(names)].slice(0, limits.leftoverNamesMax).join(", ");
-  return `Killed ${count} that the command left running (${programs}); end the command with "wait" to let background work finish.`;
 }
 
 /** The journal lines needed to restore this run. */

@@ -8,9 +8,10 @@ import {
   type StopDeps,
 } from "../core/stop/stop.ts";
 import type { Controls } from "./control/controls.ts";
+import { describeLeftover } from "./process/background-jobs.ts";
 import { describe } from "./process/describe.ts";
 import { isInGroup, type ProcessScan } from "./process/process-scan.ts";
-import { nameOf, readProcess, signal } from "./process/processes.ts";
+import { readProcess, signal } from "./process/processes.ts";
 import { isExec, isSparing, startTicksOf, type Run } from "./run.ts";
 import { setLongTimeout } from "./timer.ts";
 
@@ -237,9 +238,9 @@ function killIfDue(run: Run, alive: readonly ProcessStat[], areLeftovers: boolea
 }
 
 function noteLeftovers(run: Run, alive: readonly ProcessStat[]): void {
-  for (const { pid } of alive) {
-    const name = nameOf(pid);
-    if (name !== undefined) (run.killedLeftovers ??= new Map()).set(pid, name);
+  for (const process of alive) {
+    const leftover = describeLeftover(process, run.pid);
+    if (leftover !== undefined) (run.killedLeftovers ??= new Map()).set(process.pid, leftover);
   }
 }
 

@@ -278,10 +278,10 @@ export interface Files extends BlobFiles {
     wanted: CheckpointSelection,
   ): Promise<PackedCheckpoint>;
   /**
-   * Whether the attempt's directory may have an entry `blanket.output`. Synchronous, so that an
+   * Whether the attempt's directory may have the entry `name`. Synchronous, so that an
    * outcome without one shares its write with the next claim. Never throws.
    */
-  hasResultFile(id: TaskId, attempt?: number): boolean;
+  hasFile(id: TaskId, name: string, attempt?: number): boolean;
   /** Whether an absolute path on this node exists. @throws STORE_UNAVAILABLE if that is unknown */
   pathExists(path: string): Promise<boolean>;
   /** Undefined unless the directory is on a disk of this machine. Never rejects. */

@@ -73,9 +73,12 @@ export function describeOutputs(name: string, open: () => Promise<FilesHarness>)
 
     it("belong to one attempt, whose directory the next one can drop", async () => {
       const files = await openWritten();
-      expect(files.hasResultFile(id)).toBe(true);
+      expect(files.hasFile(id, "blanket.output")).toBe(true);
       await files.prepare({ ...plan, attempt: 2 });
-      expect([files.hasResultFile(id), files.hasResultFile(id, 1)]).toStrictEqual([false, true]);
+      expect([
+        files.hasFile(id, "blanket.output"),
+        files.hasFile(id, "blanket.output", 1),
+      ]).toStrictEqual([false, true]);
       await files.prepare({ ...plan, attempt: 50_000, dropsPrevious: true });
       expect(await files.hasAttempt(id, 2)).toBe(false);
       expect(await files.usedBytes(id)).toBeGreaterThan(0);

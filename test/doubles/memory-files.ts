@@ -16,7 +16,6 @@ import { logName, logStreams, streamOfLog } from "../../src/core/log/live.ts";
 import type { LogTail } from "../../src/core/log/tail.ts";
 import { createBlobUses } from "../../src/core/output/blob-uses.ts";
 import { entriesToSave } from "../../src/core/output/checkpoint-paths.ts";
-import { resultFileName } from "../../src/core/output/result.ts";
 import { selectOutputs } from "../../src/core/output/select.ts";
 import type { ExportedTask } from "../../src/core/task/exported-task.ts";
 import type { Clock } from "../../src/ports/clock.ts";
@@ -269,8 +268,8 @@ export function createMemoryFiles(
       const saved = entriesToSave(entries, untouched, only);
       return { blob: saved && (await pack(saved)), leftOut: [] };
     },
-    hasResultFile: (id, attempt) =>
-      nodeAt(directories.get(nameOf(id, attempt)), resultFileName) !== undefined,
+    hasFile: (id, name, attempt) =>
+      nodeAt(directories.get(nameOf(id, attempt)), name) !== undefined,
     pathExists: async (path) =>
       Object.keys(sources).some((source) => `${source}/`.startsWith(`${path}/`)),
     localDirectoryId: async () => undefined,

@@ -1,4 +1,5 @@
 import { livePath, logName } from "../../core/log/live.ts";
+import { noteJobsFunction } from "../../core/task-type/shell-traps.ts";
 import { quoteWord } from "../../core/task-type/template.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
@@ -236,6 +237,8 @@ log_in() (
     "$b_login" "$b_local/bash"
 ) </dev/null >/dev/null 2>&1
 
+${noteJobsFunction}
+
 forward() {
   [ -z "$b_pid" ] || kill -s "$1" "$b_pid" 2>/dev/null
 }
@@ -334,6 +337,8 @@ while :; do
   fi
 done
 
+# Without b_reset, every process looks like a background job.
+[ "$b_status$b_cause" != 0 ] || [ -z "$b_reset" ] || note_jobs "$b_directory" "$b_spared $b_relay $b_witness"
 for b_try in 1 2 3 4 5 6 7 8 9 10; do
   signal_all KILL || break
   sleep 0.1

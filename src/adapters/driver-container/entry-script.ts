@@ -7,6 +7,7 @@
 import { oomNotice } from "../../core/resources/breach.ts";
 import type { RunLimits } from "../../core/resources/enforcement.ts";
 import { termFallbackLines } from "../../core/stream/terminfo.ts";
+import { noteJobsFunction } from "../../core/task-type/shell-traps.ts";
 import { quoteWord } from "../../core/task-type/template.ts";
 import type { DriverRequest } from "../../ports/driver.ts";
 import { quoted, Refusal } from "./options.ts";
@@ -103,6 +104,7 @@ function scriptFor(setUp: string, user: string | undefined, limits: RunLimits): 
     while read -r line; do echo "$file $line"; done </sys/fs/cgroup/$file
   done 2>/dev/null
 }
+${noteJobsFunction}
 trap stopping=1 TERM
 trap : INT
 dump ${settingFiles} >>${reportPath}
@@ -119,6 +121,7 @@ ${oomWatchLines(limits)}
   exec "$@"
 )
 status=$?
+[ "$status$stopping" != 0 ] || note_jobs . "$$ $!"
 while [ "$stopping$$" = 11 ] && kill -0 -1; do sleep 0.1 || sleep 1 || break; done
 { echo "exit $status"; dump ${counterFiles}; } >>${reportPath}
 exit $status`;

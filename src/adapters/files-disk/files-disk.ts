@@ -4,7 +4,6 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { localDirectoryId } from "../../config/directory-id.ts";
 import { limits } from "../../core/limits.ts";
 import { logName } from "../../core/log/live.ts";
-import { resultFileName } from "../../core/output/result.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
@@ -144,7 +143,7 @@ function outputAccess(
   { pathOf }: TaskDirectories,
 ): Pick<
   Files,
-  "packOutputs" | "packCheckpoint" | "openInTar" | "compress" | "hasResultFile" | "pathExists"
+  "packOutputs" | "packCheckpoint" | "openInTar" | "compress" | "hasFile" | "pathExists"
 > {
   return {
     async packOutputs(id, attempt, patterns, bytesMax, format) {
@@ -159,9 +158,9 @@ function outputAccess(
     async *compress(bytes) {
       yield* (await import("../../archive/gzip.ts")).gzipped(bytes);
     },
-    hasResultFile(id, attempt) {
+    hasFile(id, name, attempt) {
       try {
-        return exists(`${pathOf(id, attempt)}/${resultFileName}`);
+        return exists(`${pathOf(id, attempt)}/${name}`);
       } catch {
         // Reading the file reports the disk error.
         return true;

@@ -8,6 +8,7 @@ import { livePath, logName, logStreams, streamOfLog } from "../../core/log/live.
 import { logOrderName } from "../../core/log/order.ts";
 import { manifestPrefix } from "../../core/pack/report.ts";
 import { historyName } from "../../core/resources/history.ts";
+import { failureName } from "../../core/task-type/shell-traps.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultFile, ResultNode } from "../../ports/files.ts";
 import { placesOf } from "./live-files.ts";
@@ -34,7 +35,7 @@ export async function openWithLiveFiles(
   if (live === undefined || node?.kind === "file") return node;
   if (node === undefined && live.size === 0) return undefined;
   const entries: DirectoryEntry[] = (node?.entries ?? []).filter(
-    (entry) => !live.has(entry.name) && !isManifest(entry.name),
+    (entry) => !live.has(entry.name) && !isUnlisted(entry.name),
   );
   for (const [each, { kind, sizeBytes, modifiedAt }] of live) {
     entries.push({ name: each, kind, sizeBytes, modifiedAt });
@@ -64,8 +65,12 @@ export async function* withLiveEntries(
     yield { kind: "file", path, sizeBytes, isExecutable: false, modifiedAt: file.modifiedAt, read };
   }
   for await (const entry of entries) {
-    if (!live.has(entry.path.split("/", 1)[0] ?? "") && !isManifest(entry.path)) yield entry;
+    if (!live.has(entry.path.split("/", 1)[0] ?? "") && !isUnlisted(entry.path)) yield entry;
   }
+}
+
+function isUnlisted(path: string): boolean {
+  return isManifest(path) || path === failureName;
 }
 
 function isManifest(path: string): boolean {

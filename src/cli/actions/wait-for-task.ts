@@ -46,6 +46,17 @@ function createPreemptionNotifier(progress?: Progress): (task: TaskView) => void
   };
 }
 
+/** Nobody should wait two days for a result that is already known. */
+function createFailureNotifier(progress?: Progress): (task: TaskView) => void {
+  let told: number | undefined;
+  return ({ id, attempt, cause, reason }) => {
+    if (cause !== "command-failed" || attempt === told) return;
+    told = attempt;
+    progress?.end();
+    say(harmless(`blanket: ${shortId(id)} still runs, but ${reason}`));
+  };
+}
+
 /** Like `pollTask`, and shows progress and the steps that wait for approval. */
 export async function waitForTask(
   client: Client,
@@ -55,6 +66,7 @@ export async function waitForTask(
 ): Promise<TaskView> {
   const tellApprovals = createApprovalNotifier(client, () => progress?.end());
   const tellPreemption = createPreemptionNotifier(progress);
+  const tellFailure = createFailureNotifier(progress);
   const tellProgress = progress && createTaskProgress(client, progress);
   let seen = waiting.seenAt === undefined ? undefined : id;
   async function until(task: TaskView): Promise<boolean> {
@@ -62,6 +74,7 @@ export async function waitForTask(
     if (isThere?.(task)) return true;
     warnOfSubmitters(client, task);
     tellPreemption(task);
+    tellFailure(task);
     await tellApprovals(task);
     await tellProgress?.(task);
     return false;
@@ -98,8 +111,7 @@ export async function followTask(
       await printGroupLogs(client, task, { ...options, following: signal });
       return await client.task(id);
     }
-    if (isInTask() || (typeof task !== "string" && task.preemptible))
-      void watchReasons(client, id, AbortSignal.any([signal, ended.signal]), progress);
+    void watchReasons(client, id, AbortSignal.any([signal, ended.signal]), progress);
     void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));
     const onAway = () => say(`blanket: waiting for ${shortId(id)}, whose node is unreachable.`);
     for await (const item of client.readOutput(id, { ...options, onAway, follow: true, signal })) {
@@ -164,15 +176,16 @@ async function watchReasons(
   progress?: Progress,
 ): Promise<void> {
   const tellPreemption = createPreemptionNotifier(progress);
+  const tellFailure = createFailureNotifier(progress);
   const tellApprovals = createApprovalNotifier(client);
-  while (!signal.aborted) {
+  while (await sleep(lastPauseMs, true, { signal }).catch(() => false)) {
     const task = await client.task(id).catch(() => undefined);
     if (task !== undefined) {
       warnOfSubmitters(client, task);
       tellPreemption(task);
+      tellFailure(task);
       await tellApprovals(task);
     }
-    await sleep(lastPauseMs, undefined, { signal }).catch(() => undefined);
   }
 }
 

@@ -17,7 +17,7 @@ export class Inputs extends Command {
   static override summary = "List a task's input files in item order, from inside the task.";
   static override description = [
     "Prints the paths of the files in inputs/STEP/. The members of an array come in item order, whereas a shell's inputs/STEP/*/ puts 10 before 2. The files of one member are sorted by name. The command needs no node. Paths are relative in the task's own directory, and absolute elsewhere.",
-    "If a member that succeeded has no match for PATTERN, the command prints no paths and exits with code 4. Members that did not succeed are skipped with a warning. A shell ignores a failure inside a pipe or an argument, so use `set -o pipefail`, or assign the paths to a variable first.",
+    "If a member that succeeded has no match for PATTERN, the command prints no paths and exits with code 4. Members that did not succeed are skipped with a warning.",
   ].join("\n\n");
   static override examples = [
     "blanket inputs resize",

@@ -23,20 +23,17 @@ export function countsText(counts: GroupCounts): string {
     .join(", ");
 }
 
-/** The exit codes of a container runtime or a shell that cannot start a command. */
-const startFailures: ReadonlySet<number | null> = new Set([125, 126, 127, 255]);
-
 type Detail = (task: TaskView, now: number) => string;
 
 /** States not listed here show the task's `reason`. */
 const details: Readonly<Partial<Record<TaskState, Detail>>> = {
-  RUNNING: (task) => progressText(task) || reasonOf(task),
+  RUNNING: (task) => (task.cause !== "command-failed" && progressText(task)) || reasonOf(task),
   SCHEDULED: startsIn,
   // The reason says what became of the checkpoint. An archived task may lack the field.
   ERROR: (task) => (task.checkpointPaths?.length && statedReason(task)) || failureText(task),
 };
 
-/** A signal or an exit code alone would hide why a task was killed, or that it never started. */
+/** A signal or an exit code alone would hide which command failed, or why it was killed. */
 export function failureText(
   end: Pick<TaskView, "exitCode" | "signal" | "reason" | "cause">,
 ): string {
@@ -44,8 +41,7 @@ export function failureText(
   const cause = causeOf({ ...end, state: "ERROR" });
   if (cause === "out-of-memory" || cause === "node-out-of-memory" || endText(end) === "")
     return reason;
-  const needsReason = end.signal !== null || startFailures.has(end.exitCode);
-  return reason !== "" && needsReason ? `${endText(end)}: ${reason}` : endText(end);
+  return reason === "" ? endText(end) : `${endText(end)}: ${reason}`;
 }
 
 function reasonOf(task: TaskView): string {

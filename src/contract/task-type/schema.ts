@@ -161,7 +161,7 @@ export const taskTypeSchema = Type.Object(
     strict_shell: Type.Optional(
       Type.Boolean({
         description:
-          "Run commands in bash with `set -euo pipefail`, so that any failing part fails them. Default: false.",
+          "True runs bash with `set -euo pipefail`. With false, only the last exit code counts. By default, a script runs to its end, and fails if one of its commands has failed.",
       }),
     ),
     oom_policy: Type.Optional(

@@ -35,6 +35,7 @@ const delta = Type.Union([
     pack: Type.Optional(
       Type.Object({ attempt: count, items: text, running: Type.Optional(count) }),
     ),
+    failure: Type.Optional(Type.Object({ attempt: count, text })),
   }),
 ]);
 

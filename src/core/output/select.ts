@@ -3,6 +3,7 @@ import { expandBraces, nameMatcher } from "../input/glob.ts";
 import { limits } from "../limits.ts";
 import { logOrderName } from "../log/order.ts";
 import { inputsDirectory, tablesDirectory } from "../spec/group-files.ts";
+import { failureName } from "../task-type/shell-traps.ts";
 import { resultFileName } from "./result.ts";
 
 /** A task's directory. Paths are relative, and the root is the empty string. */
@@ -118,7 +119,7 @@ function advance(rests: readonly Rest[], name: string): readonly Rest[] {
 }
 
 function applicableAtRoot(rests: readonly Rest[], name: string): readonly Rest[] {
-  if (name === resultFileName || name === logOrderName || ownFile.test(name)) return [];
+  if ([resultFileName, logOrderName, failureName].includes(name) || ownFile.test(name)) return [];
   return name === inputsDirectory || name === tablesDirectory
     ? rests.filter(({ segment }) => segment?.text === name)
     : rests;

@@ -2,6 +2,7 @@ import { BlanketError } from "../errors.ts";
 import { exceedsBytes, hasControlCharacter } from "../input/text.ts";
 import { limits } from "../limits.ts";
 import { logOrderName } from "../log/order.ts";
+import { failureName } from "../task-type/shell-traps.ts";
 
 /** Files that Blanket writes at the root of a task's directory. */
 const ownedNames: ReadonlySet<string> = new Set([
@@ -11,6 +12,7 @@ const ownedNames: ReadonlySet<string> = new Set([
   "blanket.stderr.hole",
   "blanket.progress",
   logOrderName,
+  failureName,
 ]);
 
 /** Whether a normalized path in a task's directory is, or is below, one of Blanket's own files. */

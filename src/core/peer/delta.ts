@@ -3,6 +3,7 @@ import type { Chain } from "../record/chain.ts";
 import type { Started, TaskRecord } from "../record/record.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import type { LivePack } from "../spec/pack.ts";
+import type { LiveFailure } from "../task/shell-verdict.ts";
 
 /**
  * An update to one task, broadcast by a node that has it on disk. Receivers join it with their own
@@ -31,4 +32,5 @@ export type Delta =
       readonly percent: number;
       readonly note: string | null;
       readonly pack?: LivePack;
+      readonly failure?: LiveFailure;
     };

@@ -82,6 +82,8 @@ function isRetryable(policy: RetryPolicy, outcome: Outcome): boolean {
   const { onExit } = policy;
   const { kind, exitCode } = outcome;
   if (kind !== "error" && kind !== "timedout") return false;
+  // Another attempt would end in the same way, and replace the files of this one.
+  if (outcome.cause === "background-jobs") return false;
   if (onExit === undefined || growsMemory(policy, outcome)) return true;
   return kind === "error" && exitCode !== undefined && onExit.includes(exitCode);
 }

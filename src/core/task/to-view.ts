@@ -21,6 +21,7 @@ import { causeOf } from "./cause-of.ts";
 import type { GroupView } from "./group-view.ts";
 import { knownPack } from "./item-states.ts";
 import { finalOutcome } from "./late-outcome.ts";
+import type { LiveFailure } from "./shell-verdict.ts";
 import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";
 import type { AttemptView, CopyView, TaskView } from "./task-view.ts";
 
@@ -30,6 +31,7 @@ export interface Progress {
   readonly percent: number;
   readonly note: string | null;
   readonly pack?: LivePack;
+  readonly failure?: LiveFailure;
 }
 
 /** Inputs to a task's view that are not in its record. */

@@ -1,7 +1,7 @@
 import { backoffMs } from "../../core/backoff.ts";
-import { bytesText, joinChunks } from "../../core/bytes.ts";
+import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { NodeId } from "../../core/ids.ts";
+import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { staysOn } from "../../core/membership/sleep.ts";
 import { largeBlobs, secondCopyOrder } from "../../core/output/large-files.ts";
@@ -17,12 +17,15 @@ import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
+import { failureName } from "../../core/task-type/shell-traps.ts";
+import { withFailure } from "../../core/task/shell-verdict.ts";
 import type { PackedOutputs, StoredBlob } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import { storeBlobsOn } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
+import { readShellFailure, readStart } from "./shell-failure.ts";
 
 export interface CollectDeps {
   readonly ports: EnginePorts;
@@ -56,7 +59,12 @@ export function hasAnythingToCollect(
   if (kind === "lost") return false;
   if (namedFiles !== undefined) return true;
   if (kind === "success" && decided.spec.outputs !== undefined) return true;
-  return ports.files.hasResultFile(id);
+  return hasReports(ports, id);
+}
+
+/** Whether the task's directory has a file that decides its outcome. */
+export function hasReports({ files }: EnginePorts, id: TaskId): boolean {
+  return files.hasFile(id, resultFileName) || files.hasFile(id, failureName);
 }
 
 /**
@@ -64,7 +72,8 @@ export function hasAnythingToCollect(
  * be collected. Never rejects, and can be repeated after a crash.
  */
 export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<Outcome> {
-  const { outcome, record } = run;
+  const { record } = run;
+  const outcome = await withShellVerdict(deps, run);
   const reading = await readResult(deps, run).catch((error: unknown) =>
     resultProblem(`$BLANKET_OUTPUT cannot be read: ${errorMessage(error)}`),
   );
@@ -91,6 +100,18 @@ export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<
         ? `its outputs exceed ${bytesText(uploadBytesMax)}; declare fewer, or raise upload_bytes_max`
         : `its outputs cannot be packed: ${deps.secrets.mask(spec, errorMessage(error))}`;
     return failed(reported, reason);
+  }
+}
+
+async function withShellVerdict(
+  { ports }: CollectDeps,
+  { record, attempt, outcome }: EndedRun,
+): Promise<Outcome> {
+  try {
+    return withFailure(outcome, await readShellFailure(ports, record.id, attempt));
+  } catch (error) {
+    if (outcome.kind !== "success") return outcome;
+    return failed(outcome, `its shell's report cannot be read: ${errorMessage(error)}`);
   }
 }
 
@@ -123,20 +144,13 @@ async function readResult(
   { ports: { files }, secrets }: CollectDeps,
   { record: { id, decided }, attempt }: EndedRun,
 ): Promise<ResultReading> {
-  if (!files.hasResultFile(id, attempt)) return { kind: "result", result: {} };
+  if (!files.hasFile(id, resultFileName, attempt)) return { kind: "result", result: {} };
   const file = await files.open(id, resultFileName, attempt);
   if (file?.kind !== "file") {
     return resultProblem(resultIsNoFile);
   }
-  const { resultBytesMax } = limits;
-  const chunks: Uint8Array[] = [];
-  let sizeBytes = 0;
-  for await (const chunk of file.read()) {
-    chunks.push(chunk);
-    sizeBytes += chunk.length;
-    if (sizeBytes > resultBytesMax) break;
-  }
-  return readResultFile(joinChunks(chunks), (text) => secrets.mask(decided.spec, text));
+  const bytes = await readStart(file, limits.resultBytesMax);
+  return readResultFile(bytes, (text) => secrets.mask(decided.spec, text));
 }
 
 /** Retries while another node is alive, or is about to be. */

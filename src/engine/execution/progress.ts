@@ -1,6 +1,7 @@
 import { sameData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import type { LiveFailure } from "../../core/task/shell-verdict.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { ProgressLine } from "../../ports/files.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -25,14 +26,16 @@ interface ProgressHooks {
   send(id: TaskId, progress: Progress): void;
   /** Removes secrets from a local note. */
   mask(id: TaskId, note: string): string;
+  /** The failure that a local task's shell has reported. Never rejects. */
+  failureOf(id: TaskId): Promise<LiveFailure | undefined>;
   /** The packs that run on this node. `read` returns their progress if it is new. */
   packs(): readonly { readonly id: TaskId; read(): Promise<Progress | undefined> }[];
 }
 
 const pollEveryMs = 500;
 const pollsPerPackRead = 2;
-/** A pack's progress is repeated for the nodes that have missed it, or have started since. */
-const pollsPerPackRepeat = 6;
+/** A pack's progress and a failure are repeated for the nodes that have missed them, or are new. */
+const pollsPerRepeat = 6;
 
 /** `running` returns the tasks whose files to poll. */
 export function createProgressBoard(
@@ -40,9 +43,7 @@ export function createProgressBoard(
   running: () => readonly TaskId[],
   hooks?: ProgressHooks,
 ): ProgressBoard {
-  const { latest, set, setRemote } = createEntries(hooks);
-  /** The version of each file when it was last read. A file is read again only after it changes. */
-  const marks = new Map<TaskId, string>();
+  const { latest, marks, set, setRemote, take } = createEntries(hooks);
   const nextRunning = roundRobin(running);
   let cancel: (() => void) | undefined;
   /** The tasks that ended during the current poll; undefined between polls. */
@@ -55,7 +56,7 @@ export function createProgressBoard(
       if (endedMeanwhile !== ended) return;
       if (progress !== undefined && !ended.has(id)) set(id, progress);
       const known = latest.get(id);
-      if (known?.pack && polls % pollsPerPackRepeat === 0) hooks?.send(id, known);
+      if (known?.pack && polls % pollsPerRepeat === 0) hooks?.send(id, known);
     }
   }
 
@@ -64,13 +65,13 @@ export function createProgressBoard(
     const ended = new Set<TaskId>();
     endedMeanwhile = ended;
     for (const id of nextRunning()) {
+      const known = latest.get(id);
+      if (known?.failure && polls % pollsPerRepeat === 0) hooks?.send(id, known);
+      const failure = known?.failure ? undefined : await hooks?.failureOf(id);
       const line = await readLine({ files, log }, id, marks.get(id));
       // `clear` was called during the read, and another poll may have started since.
       if (endedMeanwhile !== ended) return;
-      if (line === undefined || ended.has(id)) continue;
-      marks.set(id, line.mark);
-      const progress = parseProgress(line.text);
-      if (progress !== undefined) set(id, progress);
+      if (!ended.has(id)) take(id, line, failure);
     }
     polls += 1;
     if (polls % pollsPerPackRead === 0) await pollPacks(ended);
@@ -106,6 +107,8 @@ export function createProgressBoard(
 
 function createEntries(hooks: ProgressHooks | undefined) {
   const latest = new Map<TaskId, Progress>();
+  /** The version of each file when it was last read. A file is read again only after it changes. */
+  const marks = new Map<TaskId, string>();
   /** Returns whether the progress is new. */
   function record(id: TaskId, progress: Progress): boolean {
     const known = latest.get(id);
@@ -115,13 +118,26 @@ function createEntries(hooks: ProgressHooks | undefined) {
     hooks?.changed(id, progress);
     return true;
   }
-  /** An item that reports its own progress leaves the codes of its pack as they are. */
-  function set(id: TaskId, { percent, note, pack = latest.get(id)?.pack }: Progress): void {
+  /** A task's own report leaves the codes of its pack, and its failure, as they are. */
+  function set(id: TaskId, reported: Progress): void {
+    const { percent, note, pack, failure } = { ...latest.get(id), ...reported };
     const masked = note && hooks ? hooks.mask(id, note) : note;
-    const progress = { percent, note: masked, ...(pack && { pack }) };
+    const progress = { percent, note: masked, ...(pack && { pack }), ...(failure && { failure }) };
     if (record(id, progress)) hooks?.send(id, progress);
   }
-  return { latest, set, setRemote: record };
+  /** Records what a poll has found. */
+  function take(
+    id: TaskId,
+    line: ProgressLine | undefined,
+    failure: LiveFailure | undefined,
+  ): void {
+    if (failure) set(id, { percent: 0, note: null, ...latest.get(id), failure });
+    if (line === undefined) return;
+    marks.set(id, line.mark);
+    const progress = parseProgress(line.text);
+    if (progress !== undefined) set(id, progress);
+  }
+  return { latest, marks, set, setRemote: record, take };
 }
 
 async function readLine(

@@ -1,6 +1,7 @@
 import { isAllocationJob } from "../../core/allocation/allocation.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
+import { crontabDriverName } from "../../core/driver/names.ts";
 import { unmixedMask } from "../../core/gpu/identify.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
@@ -12,6 +13,7 @@ import { type Reservation, runLimits } from "../../core/resources/ledger.ts";
 import { oomPolicyOf } from "../../core/resources/oom-policy.ts";
 import { isPortResource, portVariables } from "../../core/resources/ports.ts";
 import { asCallersChoice, keyRefusal, pluginRefusal } from "../../core/rights/file-rights.ts";
+import { startsWithWrapper } from "../../core/schedule/cron-wrapper.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
 import { checkpointFiles } from "../../core/spec/checkpoint.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
@@ -35,11 +37,13 @@ import type { Environment } from "../../core/task-type/environment.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
 import { checkRunVariables, runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
 import {
+  interpreterOf,
   obeysShebang,
   scriptOf,
   withInterpreter,
   withStrictShell,
 } from "../../core/task-type/shebang.ts";
+import { type Script, withChecks } from "../../core/task-type/shell-checks.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import { renderTemplate } from "../../core/task-type/template.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -219,11 +223,13 @@ export function planCommand({ strictEnvironment }: EngineOptions, type: TaskType
   const variables = runVariables(type, spec, strictEnvironment);
   const [first] = checkRunVariables(type, spec, variables);
   const merged = { ...variables.defaults, ...variables.given };
-  const argv = () => argvOf(type.executor, commandOf(type, merged));
+  const script = first ? undefined : scriptFor(type, spec, merged);
   return {
-    argv: first ? [] : withStdinAndCwd(argv(), spec, takesFunctions(spec)),
+    argv: script
+      ? withStdinAndCwd(argvOf(type.executor, script.command), spec, takesFunctions(spec))
+      : [],
     defaults: variables.defaults,
-    merged,
+    merged: { ...merged, ...script?.variables },
     problem: first && `its variables do not fit the current task type: ${first.message}`,
   };
 }
@@ -255,11 +261,19 @@ function ioOf({ tty, interactive }: TaskSpec): Pick<DriverRequest, "io"> {
   };
 }
 
-function commandOf(type: TaskType, variables: Environment): string {
+function scriptFor(type: TaskType, spec: TaskSpec, variables: Environment): Script {
   const isStrict = type.isStrictShell === true && posixShellOf(type.executor) === "bash";
-  const command = renderTemplate(type.command, variables);
-  if (!obeysShebang(type)) return withStrictShell(command, isStrict);
-  return withInterpreter(command, scriptOf(command, variables), isStrict);
+  const plain = renderTemplate(type.command, variables);
+  const text = scriptOf(plain, variables);
+  const hasInterpreter = obeysShebang(type) && interpreterOf(text) !== undefined;
+  if (hasInterpreter) return { command: withInterpreter(plain, text, isStrict), variables: {} };
+  // An imported job runs as under cron.
+  const isCron = spec.driver === crontabDriverName || startsWithWrapper(text);
+  const script =
+    type.executor === "bash" && !isCron
+      ? withChecks(plain, variables, type.isStrictShell !== undefined)
+      : { command: plain, variables: {} };
+  return { ...script, command: withStrictShell(script.command, isStrict) };
 }
 
 function blanketVariables(

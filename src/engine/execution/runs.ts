@@ -23,6 +23,7 @@ import { maskReported, recallHidden, withHidden } from "./hidden-values.ts";
 import { createPackReader } from "./pack-progress.ts";
 import { createProgressBoard, type ProgressBoard } from "./progress.ts";
 import type { ReadyPlan } from "./run-plan.ts";
+import { readShellFailure } from "./shell-failure.ts";
 import type { Prepared, StartHooks } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
@@ -231,6 +232,13 @@ function createBoard(
     changed: (id, progress) => feed.progressed(id, progress, specOf(id)?.member?.group),
     send: progressed,
     mask: (id, note) => maskReported(deps, runs.values(), id, note),
+    async failureOf(id) {
+      const attempt = replica.live(id)?.working.decided.value.n ?? 0;
+      const failure = await readShellFailure(ports, id, attempt).catch((error: unknown) =>
+        ports.log.debug("could not read a shell's report", { task: id, error }),
+      );
+      return failure ? { attempt, text: failure.text } : undefined;
+    },
     packs: () =>
       launched().flatMap((run) => {
         const record = replica.live(run.id)?.published;

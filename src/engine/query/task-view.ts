@@ -220,13 +220,20 @@ function reasonFor(
   if (isFinal(state)) return null;
   if (value.phase === "OPEN" && value.restored === "active")
     return { cause: "restored", text: restoredReason };
-  if (state === "RUNNING" && isSaving(record))
-    return { cause: "saving-checkpoint", text: "saving its checkpoint" };
+  const own = state === "RUNNING" ? whileRunning(deps, record) : undefined;
+  if (own !== undefined) return own;
   const text = jobStatusOf(record.job, value);
   return deps.explainPreemption(
     record,
     text ? { cause: "driver", text } : whyUnfinished(deps, record, state, group),
   );
+}
+
+function whileRunning({ runs }: PresenterDeps, record: TaskRecord): Reason | undefined {
+  if (isSaving(record)) return { cause: "saving-checkpoint", text: "saving its checkpoint" };
+  const { failure } = runs.progress.get(record.id) ?? {};
+  if (failure?.attempt !== record.decided.value.n) return undefined;
+  return { cause: "command-failed", text: `it will fail: ${failure.text}` };
 }
 
 function whyScheduled(deps: PresenterDeps, record: TaskRecord, group?: GroupView): Reason | null {

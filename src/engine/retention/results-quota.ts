@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import { hasReports } from "../execution/collect-outputs.ts";
 import { isWithKeeper, type Runs } from "../execution/runs.ts";
 import { removeFiles } from "../files/remove-files.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -120,7 +121,7 @@ async function unrecordedEnds({ ports, runs }: ResultsQuotaDeps): Promise<Readon
   for (const run of all) {
     const facts = isWithKeeper(run) ? await ports.runner.inquire(run.id, run.attempt) : undefined;
     if (facts === undefined || facts.kind === "running") ended.delete(run.id);
-    else if (ports.files.hasResultFile(run.id)) ended.delete(run.id);
+    else if (hasReports(ports, run.id)) ended.delete(run.id);
   }
   return ended;
 }

@@ -10,6 +10,13 @@ import {
 } from "../../core/output/result.ts";
 import { selectOutputs } from "../../core/output/select.ts";
 import { type Manifest, originalsName } from "../../core/pack/report.ts";
+import { failureName } from "../../core/task-type/shell-traps.ts";
+import {
+  failureBytesMax,
+  readFailure,
+  type ShellFailure,
+  withFailure,
+} from "../../core/task/shell-verdict.ts";
 import { codeOf } from "../error-code.ts";
 import { createInputCopies, type Outputs } from "./input-copies.ts";
 import type { ItemEnd } from "./item-runner.ts";
@@ -49,7 +56,8 @@ export function createDirectories(
       made ??= fs.lstatSync(directory);
       return directory;
     },
-    async collect(directory, exit) {
+    async collect(directory, shellExit) {
+      const exit = withFailure(shellExit, takeFailure(`${directory}/${failureName}`));
       if (inputs === undefined) codeOf(() => keepIfEmpty(directory));
       if (spare !== undefined && manifest.outputs.length === 0) return exit;
       let end = exit;
@@ -60,7 +68,12 @@ export function createDirectories(
       } catch (error) {
         const reason = `the command succeeded, but ${maskText((error as Error).message, secrets)}`;
         if (exit.kind === "success")
-          end = { kind: "error", reason, ...(end.result && { result: end.result }) };
+          end = {
+            kind: "error",
+            reason,
+            cause: "outputs-failed",
+            ...(end.result && { result: end.result }),
+          };
       }
       inputs?.takeBack(outputs);
       return end;
@@ -74,15 +87,28 @@ export function createDirectories(
 
 const noOutputs: Outputs = { paths: [], hasLinks: false };
 
+function takeFailure(path: string): ShellFailure | undefined {
+  if (fs.lstatSync(path, { throwIfNoEntry: false })?.isFile() !== true) return undefined;
+  const failure = readFailure(readStart(path, failureBytesMax).toString());
+  fs.unlinkSync(path);
+  return failure;
+}
+
+function readStart(path: string, bytesMax: number): Buffer {
+  const file = fs.openSync(path, "r");
+  const start = Buffer.allocUnsafe(bytesMax);
+  const size = fs.readSync(file, start);
+  fs.closeSync(file);
+  return start.subarray(0, size);
+}
+
 function withResult(end: ItemEnd, path: string, secrets: readonly string[]): ItemEnd {
   const found = fs.lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return end;
   if (!found.isFile()) throw new Error(resultIsNoFile);
-  const file = fs.openSync(path, "r");
-  const start = Buffer.allocUnsafe(Math.min(found.size, limits.resultBytesMax + 1));
-  const size = fs.readSync(file, start);
-  fs.closeSync(file);
-  const reading = readResultFile(start.subarray(0, size), (text) => maskText(text, secrets));
+  const reading = readResultFile(readStart(path, limits.resultBytesMax + 1), (text) =>
+    maskText(text, secrets),
+  );
   if (reading.kind === "problem") throw new Error(reading.reason);
   const warning = reading.warning && end.kind === "success" && { reason: reading.warning };
   return { ...end, ...warning, result: reading.result };

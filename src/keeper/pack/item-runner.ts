@@ -14,10 +14,16 @@ import {
 } from "../../core/stop/stop.ts";
 import type { RunEnd } from "../../core/store/journal.ts";
 import { outcomeOf } from "../../core/task/retry.ts";
+import { withFailure } from "../../core/task/shell-verdict.ts";
+import {
+  describeLeftover,
+  killedJobs,
+  type Leftover,
+  leftoverText,
+} from "../process/background-jobs.ts";
 import { describe } from "../process/describe.ts";
-import { nameOf, signal } from "../process/processes.ts";
+import { signal } from "../process/processes.ts";
 import type { Command } from "../process/spawner.ts";
-import { leftoverText } from "../run.ts";
 import type { Child, Children } from "./children.ts";
 import { type ItemLimits, itemProcesses } from "./item-limits.ts";
 import type { ItemLogs } from "./item-logs.ts";
@@ -75,7 +81,8 @@ export function createItemRunner(
     if (isStopping()) return endOf(guard, item, "stopped", await stopItem(deps, item, killGraceMs));
     const killed = child.isGone ? [] : await finish(deps, item, limits.leftoverGraceMs);
     const hasLeftovers = killed.length > 0 && !item.breach;
-    return endOf(guard, item, "exited", hasLeftovers ? leftoverText(killed) : undefined);
+    const end = endOf(guard, item, "exited", hasLeftovers ? leftoverText(killed) : undefined);
+    return withFailure(end, killedJobs(killed));
   }
 
   return {
@@ -112,22 +119,22 @@ async function until(
   return true;
 }
 
-/** Returns the names of the processes that had to be killed. A breach ends the grace. */
+/** Returns the processes that had to be killed. A breach ends the grace. */
 async function finish(
   deps: ItemRunnerDeps,
   item: Running,
   graceMs: number,
-): Promise<readonly string[]> {
+): Promise<readonly Leftover[]> {
   const { child } = item;
   await until(deps, item, () => child.isGone ?? item.breach, graceMs);
-  const names = itemProcesses().flatMap(({ pid }) => nameOf(pid) ?? []);
+  const killed = itemProcesses().flatMap((one) => describeLeftover(one, child.pid) ?? []);
   while (!child.isGone) {
     if (!child.exit) signal(-child.pid, "SIGKILL");
     const answers = new Set(itemProcesses().map(({ pid }) => signal(pid, "SIGKILL")));
     if (child.exit && answers.has("denied") && answers.size === 1) break;
     await until(deps, item, () => child.isGone, waitMsMax);
   }
-  return names;
+  return killed;
 }
 
 /** Follows the keeper's `endOf`. Call it once for each item, when its processes are gone. */

@@ -141,6 +141,5 @@ async function runItem({ item, attempt }: Turn): Promise<ItemEnd> {
     BLANKET_APP_TASK_RESULTS_DIRECTORY: directory,
   };
   const end = await runner.run({ argv: item.argv ?? manifest.argv, environment, directory });
-  const collected = await directories.collect(directory, end);
-  return collected.kind === end.kind ? collected : { ...collected, cause: "outputs-failed" };
+  return directories.collect(directory, end);
 }

@@ -140,6 +140,6 @@ function noteOf(task: TaskView): string {
   if (task.group) return describeCounts(task.group);
   if (hasFailed(task.state)) return failureReason(task);
   if (task.state === "SUCCESS") return "";
-  if (task.state !== "RUNNING") return statedReason(task) ?? "";
+  if (task.state !== "RUNNING" || task.cause === "command-failed") return statedReason(task) ?? "";
   return [task.progress > 0 && `${task.progress}%`, task.progressNote].filter(Boolean).join(" ");
 }

@@ -259,7 +259,10 @@ function Reason({ task }: { readonly task: TaskView }) {
   // `Approvals` shows the questions.
   if (waitsForApproval(task)) return null;
   return (
-    <p class="notice task-reason" data-tone={hasFailed(state) ? "danger" : "neutral"}>
+    <p
+      class="notice task-reason"
+      data-tone={hasFailed(state) || task.cause === "command-failed" ? "danger" : "neutral"}
+    >
       {reason}
     </p>
   );

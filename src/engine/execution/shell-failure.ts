@@ -1,0 +1,30 @@
+import { joinChunks } from "../../core/bytes.ts";
+import type { TaskId } from "../../core/ids.ts";
+import { failureName } from "../../core/task-type/shell-traps.ts";
+import { failureBytesMax, readFailure, type ShellFailure } from "../../core/task/shell-verdict.ts";
+import type { ResultFile } from "../../ports/files.ts";
+import type { EnginePorts } from "../base/ports.ts";
+
+/** The first failure that an attempt's shell has reported. Most have none, which costs one look. */
+export async function readShellFailure(
+  { files }: Pick<EnginePorts, "files">,
+  id: TaskId,
+  attempt: number,
+): Promise<ShellFailure | undefined> {
+  if (!files.hasFile(id, failureName, attempt)) return undefined;
+  const file = await files.open(id, failureName, attempt);
+  if (file?.kind !== "file") return undefined;
+  return readFailure(new TextDecoder().decode(await readStart(file, failureBytesMax)));
+}
+
+/** Returns more than `bytesMax` if the file has more, but does not read all of it. */
+export async function readStart(file: ResultFile, bytesMax: number): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of file.read()) {
+    chunks.push(chunk);
+    sizeBytes += chunk.length;
+    if (sizeBytes > bytesMax) break;
+  }
+  return joinChunks(chunks);
+}
