@@ -1,5 +1,5 @@
 /**
- * Goal: numbers in `each`, `matrix` and `only_if` keep their text on every way into a cluster.
+ * Goal: numbers that a task gets as text keep their text on every way into a cluster.
  * Method: random decimal numbers, next to strings and comments that look like them.
  */
 import fc from "fast-check";
@@ -68,5 +68,39 @@ test("a label keeps its text in a type, a step and a schedule", () => {
   expect(load(flow).type).toMatchObject({
     steps: [{ work: { type: { labels } } }],
     schedules: [{ definition: { task: { labels } } }],
+  });
+});
+
+test.each([
+  "3.10",
+  "1e-3",
+  "1.0",
+  "inf",
+  "07:30:00",
+  "2026-01-02T03:04:05",
+  "2026-01-02 03:04:05.5+01:00",
+])("the variable %s keeps its text in a type, a step and a schedule", (value) => {
+  const variable = `environment.default = [{ name = "V", value = ${value} }]`;
+  const variables = [{ name: "V", value }];
+  expect(load(`command = "a"\n${variable}`).type).toMatchObject({ variables });
+  const { type } = load(`[steps]
+    a = { command = "a", ${variable}, each = [${value}] }
+    b = { type = "other", ${variable} }
+    [[schedule]]
+    when = "@daily"
+    environment.V = ${value}`);
+  expect(type).toMatchObject({
+    steps: [
+      { work: { type: { variables } }, items: { items: [value] } },
+      { work: { overrides: { environment: { V: value } } } },
+    ],
+    schedules: [{ definition: { task: { environment: { V: value } } } }],
+  });
+});
+
+test("an integer variable may be written as any whole number", () => {
+  const defaults = '{ name = "N", type = "integer", value = 1e3 }, { name = "V", value = 1e3 }';
+  expect(load(`command = "a"\nenvironment.default = [${defaults}]`).type).toMatchObject({
+    variables: [{ value: "1000" }, { value: "1e3" }],
   });
 });

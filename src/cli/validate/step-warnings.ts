@@ -1,6 +1,5 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { isTable } from "../../core/input/is-table.ts";
-import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import { hidesShebang } from "../../core/task-type/shebang.ts";
 import { placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
@@ -38,7 +37,6 @@ export function typeWarnings(
       barePlaceholder(step),
       shellInCreates(step),
       globInList(step),
-      roundedDefault(step, type),
       idleGrowth(step, types),
       ...nestedKeys(step, document, [...nearby, ...(types ?? [])]),
     ].flatMap((problem) =>
@@ -145,19 +143,6 @@ function globInList({ items }: Step): string | undefined {
     glob &&
     `has ${glob} in the list of each, where it is one item; for a member for each uploaded or included file, write each = { files = ${JSON.stringify(glob)} }`
   );
-}
-
-/** A number keeps its text in `only_if`, but not as the default of a variable. */
-function roundedDefault({ onlyIf = {}, work }: Step, workflow: TaskType): string | undefined {
-  for (const [name, values] of Object.entries(onlyIf)) {
-    const own =
-      work.kind === "type" ? work.overrides.environment : mergedEnvironment(work.type, {});
-    const given = own[name] ?? mergedEnvironment(workflow, {})[name] ?? "";
-    const value = values.find((each) => /\d/.test(each) && String(Number(each)) === given);
-    if (value !== undefined && !values.includes(given))
-      return `compares ${name} with ${value} in only_if, but its default is ${given}; write the default as "${value}"`;
-  }
-  return undefined;
 }
 
 const noAttempt = "but no further attempt; set retry.attempts";

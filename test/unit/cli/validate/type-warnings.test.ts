@@ -58,7 +58,6 @@ test.each([
   ["only_if.MODE = 1", /MODE in only_if.*declare/],
   ["matrix.A = [1]\nonly_if.A = 1", /A in only_if.*whole array/],
   ['each.follow = "part"\nonly_if.PART_ROWS = 1', /PART_ROWS in only_if.*whole array/],
-  ['environment.default = [{ name = "V", value = 3.10 }]\nonly_if.V = 3.10', /default.*3\.1;/],
   ['each = ["data/*.fastq"]', /\{ files = "data\/\*\.fastq" \}/],
   ['type = "sized"\nretry.memory_growth = 2', /retry\.attempts/],
   [`type = "plain"\n${growth}`, /resources\.memory/],
