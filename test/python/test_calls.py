@@ -154,7 +154,7 @@ def test_calls_that_wait_for_their_own_calls_are_named(client):
         assert [future.result() for future in others] == [1, 1]
 
 
-def test_coroutines_threads_and_odd_exceptions(caplog):
+def test_coroutines_threads_and_odd_exceptions():
     @dataclasses.dataclass(frozen=True)
     class Frozen(Exception):
         count: int
@@ -170,8 +170,8 @@ def test_coroutines_threads_and_odd_exceptions(caplog):
         locked = pool.submit(throw, lambda: OSError(5, "disk"), lock=threading.Lock, row=int)
         frozen = pool.submit(throw, lambda: Frozen(3))
         relative, absolute = pool.submit(open, "data.csv"), pool.submit(open, "/no/data.csv")
-    assert (threaded.result(), awaited.result(), frozen.exception()) == (1, "awake", Frozen(3))
-    assert "left threads running" in caplog.text
+    assert (awaited.result(), frozen.exception()) == ("awake", Frozen(3))
+    assert "left threads running" in str(threaded.exception())
     assert (locked.exception().errno, vars(locked.exception())) == (5, {"lock": None, "row": 0})
     assert "files=" in str(relative.exception().__cause__)
     assert "files=" not in str(absolute.exception().__cause__)
@@ -213,10 +213,12 @@ def test_a_secret_reaches_commands_and_calls_and_is_masked(client, monkeypatch):
         assert "carrot" not in str(refusal.value)
 
 
-def test_a_mistyped_option_and_a_copied_memmap_are_named_at_once(caplog):
+def test_a_mistyped_option_and_a_write_to_a_copied_memmap_fail():
     for name in ("memroy", "mem_gb"):
         with pytest.raises(BlanketError, match="did you mean memory="):
             Executor(**{name: 4})
     with Executor(python=sys.executable) as pool:
-        assert pool.submit(len, numpy.memmap("out.bin", mode="w+", shape=2)).result() == 2
-    assert "copy of the memmap" in caplog.text
+        shared = numpy.memmap("out.bin", mode="w+", shape=2)
+        assert pool.submit(len, shared).result() == 2
+        with pytest.raises(ValueError, match="read-only"):
+            pool.submit(lambda array: array.fill(1), shared).result()

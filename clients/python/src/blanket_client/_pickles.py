@@ -112,7 +112,7 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         if issubclass(type(value), type):
             own_classes.add(value)
         elif type(value).__name__ == "memmap" and getattr(value, "mode", "") in ("r+", "w+"):
-            _warn_of_copy(value.filename)
+            return _read_only_copy(value)
         if issubclass(type(value), (type, FunctionType, functools._lru_cache_wrapper)):
             name = getattr(value, "__qualname__", "")
             if vars(sys.modules["__main__"]).get(name) is value and value.__module__ == "__main__":
@@ -123,9 +123,10 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         return super().reducer_override(value)
 
 
-@functools.lru_cache
-def _warn_of_copy(path: str) -> None:
-    log.warning("calls get a copy of the memmap %s; to write to it, open it in the call", path)
+def _read_only_copy(memmap: Any) -> Any:
+    """A call gets a copy of a memmap, so a write must fail instead of being lost."""
+    array = sys.modules["numpy"].ndarray
+    return array.view, (memmap.view(array), type(memmap)), False, None, None, array.setflags
 
 
 class _Stream:

@@ -20,9 +20,6 @@ def fetch_result(session: Session, task: Json) -> bytes | None:
     if task["state"] != "SUCCESS" and (task["state"], task["exitCode"]) != ("ERROR", 1):
         return None
     reported = task["result"] or {}
-    if THREADS_NAME in reported:
-        warning = "the call left threads running, which were stopped; join them before it returns."
-        session._warn_once(warning, f"task {task['id'][:8]}: ")
     if inline := reported.get(RESULT_NAME):
         return base64.b64decode(inline)
     try:
@@ -47,6 +44,9 @@ def value_of(
     failures, value = _load(task, result)
     if isinstance(failures, str):
         raise _exception_of(task, failures, value)
+    if THREADS_NAME in (task["result"] or {}):
+        problem = "left threads running, which were stopped; join them, or make them daemons"
+        raise TaskFailed(f"the call of task {task['id']} {problem}", task)
     for offset, failure in (failures or {}).items():
         value[offset] = _exception_of(task, *failure)
         if not return_exceptions:

@@ -59,7 +59,7 @@ def main(version: str) -> int:
         report(output, RESULT_NAME, binascii.b2a_base64(result, newline=False).decode())
     code = 1 if failures else 0
     if count_threads():
-        timer = threading.Timer(THREADS_GRACE_SECONDS, exit_despite_threads, [output, code])
+        timer = threading.Timer(THREADS_GRACE_SECONDS, exit_despite_threads, [output])
         timer.daemon = True
         timer.start()
     return code
@@ -208,7 +208,7 @@ def count_threads() -> int:
     return sum(not thread.daemon for thread in others)
 
 
-def exit_despite_threads(output: str, code: int) -> None:
+def exit_despite_threads(output: str) -> None:
     if not count_threads():
         return
     try:
@@ -217,7 +217,7 @@ def exit_despite_threads(output: str, code: int) -> None:
         atexit._run_exitfuncs()
         sys.stdout.flush()
     finally:
-        os._exit(code)
+        os._exit(1)
 
 
 def remove_inputs(pid: int) -> None:
