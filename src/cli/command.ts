@@ -9,9 +9,8 @@ import {
 import { markValue } from "./flags/oclif-flags.ts";
 import { readWords, type Word } from "./flags/read-words.ts";
 import { usageError } from "./mistakes/arguments.ts";
-import { checkFlags, warningOf } from "./mistakes/flags.ts";
+import { checkCommandStart, checkFlags } from "./mistakes/flags.ts";
 import { outlineOf, type Declaration, type UsualFlags } from "./outline/outline.ts";
-import { say } from "./terminal/terminal.ts";
 
 type Values = Record<string, unknown>;
 
@@ -53,8 +52,7 @@ export abstract class Command {
     const outline = outlineOf(id, "", declared);
     const words = this.interpret(readWords(outline.flags, argv));
     checkFlags(id, outline.flags, words);
-    const warning = warningOf(id, words, process.getBuiltinModule("node:tty").isatty(2));
-    if (warning !== undefined) say(`blanket: warning: ${warning}`);
+    checkCommandStart(id, words, process.getBuiltinModule("node:tty").isatty(2));
     return parse<Flags, Values, Args>(words.flatMap(spell), declared).catch((error: unknown) => {
       throw usageError(error, id, outline, words);
     });

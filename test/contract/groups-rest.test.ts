@@ -231,7 +231,7 @@ describe("a restricted token", () => {
 
   it.each([
     ["SCENE\n1\n", 201],
-    ["BASH_ENV\n1\n", 403],
+    ["BASH_ENV,SCENE\n1,1\n", 403],
   ])("retries the table %j only if it could have submitted it", async (text, status) => {
     const uploads = [await upload("t.csv", text)];
     const { id } = await submit({ type: "render", array: { each: "t.csv" }, uploads });

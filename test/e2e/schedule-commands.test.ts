@@ -128,7 +128,7 @@ test("flags become fields, with times in the schedule's zone; edit changes only 
   });
   const after = JSON.parse(
     await output(
-      "blanket schedule edit all-flags @monthly --tz Asia/Tokyo --start 2101-01-01 --end '' --nodes '' --unset A --json -- echo 'a b'",
+      "blanket schedule edit all-flags @monthly --tz Asia/Tokyo --start 2101-01-01 --end '' --nodes '' --unset A --type bash_task --json -- echo 'a b'",
     ),
   );
   expect(after).toMatchObject({

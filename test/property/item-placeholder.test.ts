@@ -9,8 +9,11 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { shellLine } from "../../src/cli/flags/task-flags.ts";
 import { markColumns } from "../../src/cli/groups/column-placeholder.ts";
 import { shellLineFor, shellLineWithItem } from "../../src/cli/groups/item-placeholder.ts";
+import { orUndefined } from "../../src/core/errors.ts";
+import { unfilledPlaceholder } from "../../src/core/group/braces.ts";
 import { shellWord } from "../../src/present/shell-word.ts";
 import { needs } from "../support/needs.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
@@ -134,8 +137,7 @@ test("bash reads a column as one word, in the command and in its dry run", () =>
       script: ["sh", "-c", `${print} ${word}`],
       words: ["printf", "%s\\0", word.replaceAll(/['"]/g, "")],
     }[kind];
-    const { words, warnings } = markColumns(command, ["src", "Dst"]);
-    expect(warnings).toEqual([]);
+    const words = markColumns(command, { columns: ["src", "Dst"] });
     const shown = shellLineFor(words, { text: "a", variables: { src: "a", Dst } }, 1);
     return [shellLineWithItem(words, false), shown].map(
       (line) => `export src=a Dst=${shellWord(Dst)}; eval ${shellWord(line)}\n`,
@@ -146,47 +148,116 @@ test("bash reads a column as one word, in the command and in its dry run", () =>
   expect(output.split("\0").slice(0, -1)).toEqual(expected.flatMap((value) => [value, value]));
 });
 
-test("without columns, no command changes", () => {
-  const part = fc.oneof(text, fc.constantFrom("{", "}", "{1}", "{a}", "{{.a}}", "{%}", "-c", "sh"));
-  const word = fc.array(part, { maxLength: 6 }).map((parts) => parts.join(""));
+const header = { columns: ["id", "name"] };
+
+const lineOf = (command: readonly string[]) =>
+  shellLineWithItem(markColumns(command, header), false);
+
+function refusalOf(command: readonly string[], given = header): string {
+  try {
+    markColumns(command, given);
+    return "";
+  } catch (error) {
+    expect(error).toMatchObject({ code: "COMMAND_INVALID" });
+    return error.message;
+  }
+}
+
+function printed(line: string): string {
+  const env = { ...process.env, BLANKET_ITEM: "ITEM", id: "ID", name: "NAME" };
+  return execFileSync("bash", ["-c", line], { env, encoding: "utf8" });
+}
+
+test("a node accepts every line that the CLI makes", () => {
+  const part = fc.constantFrom(...`{}|{1}|{id}|{ID}|{{.name}}|{x}|%|a|\\|'|"| |$`.split("|"));
+  const plain = fc.constantFrom(
+    ..."awk jq sh -c python3 f .format curl -w find -exec ;".split(" "),
+  );
+  const word = fc.array(part, { maxLength: 4 }).map((parts) => parts.join(""));
   const seed = Number(process.env["BLANKET_SEED"] ?? 1);
-  for (const command of fc.sample(fc.array(word, { minLength: 1, maxLength: 4 }), { seed })) {
-    expect(markColumns(command, []).words).toEqual(command);
+  const commands = fc.array(fc.oneof(plain, word), { minLength: 1, maxLength: 6 });
+  for (const command of fc.sample(commands, { seed, numRuns: 3_000 })) {
+    const line = orUndefined(() => lineOf(command)) ?? "";
+    expect([command, unfilledPlaceholder(line, header.columns)]).toEqual([command, undefined]);
   }
 });
 
+test.each<[string[]]>([
+  [["grep", "-E", "[0-9]{1}", "(ab){2}", "\\d{2}", "x{4}"]],
+  [["echo ${name} ${1} \\{name} {a,b} {1..2} # {name}"]],
+  [["awk '{print}' | awk -F'\\t' '{print $1}' | jq -r '{other}'"]],
+  [[`ssh otter "awk '{print}' log"; echo "$(awk -F, '{print}' log)"`]],
+  [["curl", "-d", '{"a": {"b": 1}}', "-w", "%{http_code} %{name}"]],
+  [["jq", "-r", "{name}"]],
+  [["jq '.[] | {name}'"]],
+  [["python3", "-c", "print(f'{name} {x}', '{} {1} {id}'.format(1, 2, id=3))"]],
+  [[`python3 - <<E\nprint(f"{name}", "{x}", "{}".format(1))\nE`]],
+  [["perl -e 'print $ENV{name}'"]],
+  [["find", ".", "-exec", "mv", "{}", "{}.old", ";"]],
+  [["find . -exec rm {} +"]],
+  [["docker inspect --format={{.State.Pid}} c; git show HEAD@{u}"]],
+  [['#!/usr/bin/python3\nseen = {}\nprint(f"{name}", "{x}")']],
+])("%j runs as it is written", (command) => {
+  expect(lineOf(command)).toBe(shellLine(command));
+  expect(unfilledPlaceholder(lineOf(command), header.columns)).toBeUndefined();
+});
+
+test("{} is the item before and after an action of find", () => {
+  expect(lineOf(["find {} -exec rm {} \\; -exec ls {} + && rmdir {}"])).toBe(
+    'find "$BLANKET_ITEM" -exec rm {} \\; -exec ls {} + && rmdir "$BLANKET_ITEM"',
+  );
+});
+
 test.each<[string[], RegExp]>([
-  [["grep", "-E", "[0-9]{1}", "(ab){2}", "\\d{2}", "x{4}"], /^$/],
-  [["echo ${name} ${1} \\{name} {a,b} {1..2} # {name}"], /^$/],
-  [["awk '{print}' | jq -r '{other}'"], /^$/],
   [["grep -E 'a{2}'"], /regular expression.*\{\{\.name\}\}/],
   [["sed", "-E", "s/ {2}/x/"], /regular expression/],
   [["grep", "-E", "https?:/{2}"], /regular expression/],
   [['sed -e "s/{name}/$name/" letter.txt'], /program/],
-  [["jq", "-r", "{name}"], /program/],
+  [["jq", "select(.id == {id})"], /program/],
   [["awk -F , -v a=1 '{name}'"], /program/],
-  [["python3", "-c", "print(f'{name}')"], /program/],
+  [["python3", "-c", "train('{name}')"], /program/],
   [['bash -c "echo {{.name}}"'], /program/],
   [["docker", "ps", "--format={{.name}}"], /template/],
-  [["curl", "-w", "%{name}"], /another program/],
+  [["echo", "50%{name}"], /another program/],
   [["echo $(( {1} + 1 ))"], /quoted safely/],
   [["cat <<E\n{name}\nE"], /quoted safely/],
-  [["echo", "{3}", "{Name}", "{{name}}"], /^(?:.*names no column.*\n?){3}$/],
-  [["echo", "{%}", "{2.}", "{name/}", "{-1}", "{= s/a/b/ =}"], /^(?:.*GNU parallel.*\n?){5}$/],
-])("%j stays as it is, and warns %s", (command, expected) => {
-  const { words, warnings } = markColumns(command, ["id", "name"]);
-  expect(words).toEqual(command);
-  expect(warnings.join("\n")).toMatch(expected);
+  [['#!/usr/bin/python3\ntrain("{name}")'], /read name from the environment/],
+  ...["{3}", "{Name}", "{{name}}", "{first-name}"].map((form) => [["echo", form], /no column/]),
+  ...["{%}", "{2.}", "{name/}", "{-1}", "{= s/a/b/ =}"].map((form) => [["echo", form], /parallel/]),
+])("%j is refused with %s", (command, expected) => {
+  expect(refusalOf(command)).toMatch(expected);
 });
 
-test.each<[string[], RegExp]>([
-  [["echo", "{1}"], /use \{\} for the item/],
-  [["echo", "img{1}.png"], /use \{\} for the item/],
-  [['echo "got {1}"'], /use \{\} for the item/],
-  [["grep", "-E", "[0-9]{1}", "x{4}", "{}"], /^$/],
-  [["python3", "-c", "print('a {1}'.format(1, 2))"], /^$/],
-])("without columns, %j warns %s", (command, expected) => {
-  expect(markColumns(command, []).warnings.join("\n")).toMatch(expected);
+test.each([[["echo", "{1}"]], [["echo", "img{1}.png"]], [['echo "got {i}"']]])(
+  "without columns, %j is refused",
+  (command) => {
+    expect(refusalOf(command, { columns: [] })).toContain("use {} for the item");
+  },
+);
+
+test.each<[string[], string]>([
+  [["echo", "{lr}", "{id}", "{epoch}-{step}"], "{lr} ID {epoch}-{step}"],
+  [["echo", "a {lr}", "it's a{2}", "{}"], "a {lr} it's a{2} ITEM"],
+  [[`echo {lr} "{{x}}" '{%}' {a b}`], "{lr} {{x}} {%} {a b}"],
+  [["sh", "-c", "echo {lr} {name}"], "{lr} NAME"],
+])("the refusal of %j shows a command that keeps the text", (command, expected) => {
+  needs("bash");
+  const [, typed] = refusalOf(command).split("write: -- ");
+  const words = printed(`${print} ${typed}`).split("\0").slice(0, -1);
+  expect(printed(lineOf(words))).toBe(`${expected}\n`);
+});
+
+test.each<[string, string | undefined]>([
+  ["gzip {}", "$BLANKET_ITEM"],
+  ['gzip "{.}.log"', "$BLANKET_ITEM"],
+  ["train --id {id}", "$id"],
+  ["train --name={NAME}", "$name"],
+  ["train {{.name}}", "$name"],
+  ["train --pattern {epoch} --json '{}' \\{id}", undefined],
+  ["ls | xargs -I{} gzip {}", undefined],
+  ['python3 -c "seen = {}"', undefined],
+])("where nothing is filled in, %j needs %s", (line, variable) => {
+  expect(unfilledPlaceholder(line, header.columns)?.match(/\$\w+/)?.[0]).toBe(variable);
 });
 
 test.each([[["{}"]], [["bash", "-c", "{}"]], [["sh", "-ec", "{}"]]])(

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { loadTypeText, scheduleFile } from "../../src/config/task-type/schedule-file.ts";
 import { parseSchedule } from "../../src/contract/rest/schedule.ts";
 import { changedByAdoption } from "../../src/core/named/applied-type.ts";
-import { wrapperWarnings } from "../../src/core/schedule/cron-wrapper.ts";
+import { wrapperMistake } from "../../src/core/schedule/cron-wrapper.ts";
 import { toDefinitionView } from "../../src/core/schedule/view.ts";
 import { withInterpreter } from "../../src/core/task-type/shebang.ts";
 import { renderTemplate } from "../../src/core/task-type/template.ts";
@@ -178,5 +178,5 @@ test.each([
   const longer = `${renderTemplate(type.command, {})}\necho more`;
   const before = run("bash", job.task.environment.DEFAULT_COMMAND);
   expect(run(type.executor, longer)).toBe(isOpen ? `${before}more\n` : before);
-  expect(wrapperWarnings(longer)).toHaveLength(isOpen ? 0 : 1);
+  expect(wrapperMistake(longer) === undefined).toBe(isOpen);
 });

@@ -16,7 +16,7 @@ import { createNestingCheck, type WrittenType } from "../../core/group/nesting.t
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
-import { scheduleOptionProblems } from "../validate/driver-options.ts";
+import { validateSource } from "../validate/validate-files.ts";
 
 export interface LocalType extends TypeSource {
   readonly parts: readonly BundlePart[];
@@ -33,8 +33,8 @@ export async function readTypes(
     ),
   );
   const problems = [
-    ...sources.flatMap(({ path, problems: own, type }) =>
-      [...own, ...scheduleOptionProblems(type)].map((each) => placedProblem(path, each)),
+    ...sources.flatMap((source) =>
+      validateSource(source).problems.map((each) => placedProblem(source.path, each)),
     ),
     ...duplicates("task type", sources, ({ name }) => [name]),
     ...duplicates(

@@ -107,7 +107,7 @@ export class Run extends Command {
     const client = connect(flags);
     const typed = args.command.join(" ");
     if (typed.includes("inputs/")) {
-      const { dependencyGlobs } = await import("../validate/step-data.ts");
+      const { dependencyGlobs } = await import("../validate/step-warnings.ts");
       const after = [fields.after, fields.afterAny, fields.afterFailure].flatMap(
         (one) => one ?? [],
       );
@@ -121,7 +121,7 @@ export class Run extends Command {
     let file: EachFile | undefined;
     if (flags.each !== undefined) {
       const { readEachFile } = await import("../groups/each-file.ts");
-      file = await readEachFile(client, taskOf(""), flags.each, flags);
+      file = await readEachFile(client, taskOf(typed), flags.each, flags);
     }
     const { words, line } =
       fields.array === undefined
@@ -172,11 +172,12 @@ async function fillIn(
   file: EachFile | undefined,
 ): Promise<{ readonly words: readonly string[]; readonly line: string }> {
   const { markColumns } = await import("../groups/column-placeholder.ts");
-  const { columnWarnings } = await import("../groups/habits.ts");
+  const { checkColumnUses, checkItemUse } = await import("../groups/habits.ts");
   const { shellLineWithItem, typedLine } = await import("../groups/item-placeholder.ts");
-  const columns = file?.table?.columns ?? Object.keys(fields.array?.matrix ?? {});
-  const { words, warnings } = markColumns(command, columns);
-  sayWarnings([...warnings, ...columnWarnings(fields, flags, command, columns)]);
+  const header = file?.table ?? { columns: Object.keys(fields.array?.matrix ?? {}) };
+  const words = markColumns(command, header);
+  checkItemUse(words, fields, flags);
+  checkColumnUses(fields, flags, command, header);
   const line = shellLineWithItem(words, flags.array !== undefined);
   // With a key, the task must equal the one that an earlier release submitted.
   const isNamedWell = line === shellLine(command) || (fields.name ?? fields.key) !== undefined;

@@ -152,7 +152,8 @@ async function submitOne(given: NewTask, flags: GivenFlags<typeof submitFlags>):
     : submitAndReport;
   // The flag `here` would attach the caller to the task.
   const { here: _here, ...others } = flags;
-  await act(client, task, others).catch(explainType(given.type, file));
+  const typeDocument = file?.source.document;
+  await act(client, task, { ...others, typeDocument }).catch(explainType(given.type, file));
 }
 
 function typeOf(argument: string | undefined, flag: string | undefined): string | undefined {

@@ -1,12 +1,12 @@
 import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { isJsonArray } from "../../core/group/item-file.ts";
+import { headerDoubt, listDoubt, usesOf } from "../../core/group/item-doubts.ts";
 import type { Heading, ItemTable } from "../../core/group/item-table.ts";
 import type { Items } from "../../core/group/items.ts";
 import { inputRulesOf } from "../../core/rights/restriction.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { harmless } from "../../present/harmless.ts";
-import { invalidFlag } from "../flags/read-flag.ts";
+import { invalidFlag, usage } from "../flags/read-flag.ts";
 import { fit } from "../present/width.ts";
 
 /** Variables that the shell or the dynamic loader acts on, or that the shell overwrites. */
@@ -14,9 +14,6 @@ const shellVariable =
   /^(?:PATH|HOME|IFS|ENV|BASH_ENV|BASHOPTS|SHELLOPTS|SHELL|CDPATH|GLOBIGNORE|PS4|PWD|OLDPWD|TMPDIR|UID|EUID|PPID|GROUPS|RANDOM|SECONDS|LINENO|LD_(?:PRELOAD|LIBRARY_PATH|AUDIT))$/;
 
 const cellColumnsMax = 40;
-
-/** Enough lines to tell a table from a list. */
-const linesComparedMax = 20;
 
 /** Returns a line that names the variables of a table. @throws COMMAND_INVALID */
 export async function checkItems(
@@ -59,51 +56,22 @@ function label({ name, cell }: Heading): string {
   return name === cell ? name : `${name} (from ${JSON.stringify(fit(cell, cellColumnsMax))})`;
 }
 
-/** Says so if a file does not seem to have the format that its name gives it. */
-export function formatWarning(
-  items: Items,
-  table: ItemTable | undefined,
-  fileName: string,
-): string | undefined {
-  if (table !== undefined) return headerWarning(table, fileName);
-  if (items.count === 0) return undefined;
-  const length = Math.min(items.count, linesComparedMax);
-  const lines = Array.from({ length }, (_unused, position) => items.at(position).text);
-  const otherwise = "or pass --each-format lines if each line is an item";
-  if (isJsonArray(items)) {
-    return `${fileName} looks like a JSON array, but is read line by line; convert it with jq -r '.[]', ${otherwise}`;
+/** Refuses a file that does not seem to have the format of its name. @throws COMMAND_INVALID */
+export async function checkFormat(
+  client: Pick<Client, "taskType">,
+  { type, environment }: Pick<NewTask, "type" | "environment">,
+  { name, items, table }: { name: string; items: Items; table: ItemTable | undefined },
+  typeDocument?: unknown,
+): Promise<void> {
+  const asLines = "pass --each-format lines if each line is an item";
+  if (table === undefined) {
+    const doubt = listDoubt(items, name);
+    if (doubt !== undefined) throw usage(harmless(`${doubt}, or ${asLines}.`));
+    return;
   }
-  if (!isTable(lines)) return undefined;
-  return `${fileName} looks like a table, but is read line by line, including its header; pass --each-format table, ${otherwise}`;
-}
-
-function isTable([header = "", ...rows]: readonly string[]): boolean {
-  return ["\t", ",", ";"].some((separator) => {
-    const cellsOf = (line: string) => line.replaceAll(/"[^"]*"/g, "_").split(separator);
-    const cells = cellsOf(header);
-    const isHeader =
-      cells.length > 1 && cells.every((cell) => /^\p{L}[\p{L}\w -]*$|^_$/u.test(cell));
-    return isHeader && rows.length > 0 && rows.every((row) => cellsOf(row).length === cells.length);
-  });
-}
-
-function headerWarning(table: ItemTable, fileName: string): string | undefined {
-  const first = table.count > 0 ? table.at(0).variables : undefined;
-  const value = table.headings.find(({ name, cell }) => {
-    const shape = shapeOf(cell);
-    return shape !== undefined && shape === shapeOf(first?.[name] ?? cell);
-  });
-  if (value === undefined) return undefined;
-  const shown = JSON.stringify(fit(value.cell, cellColumnsMax));
-  return `the first row of ${fileName} is the header and does not run, but ${shown} looks like a value; add a header or pass --each-format lines, or pass --each-format table if it is one`;
-}
-
-/** The kind of value that a cell has, or undefined for plain text. */
-function shapeOf(cell: string): string | undefined {
-  if (/^-?[\d.]+$/.test(cell)) return "number";
-  if (/^\S*\/\S+$/.test(cell)) return "path";
-  return (
-    /\.[a-z]\w{0,4}$/i.exec(cell)?.[0] ??
-    (/\d/.test(cell) ? cell.replaceAll(/\d+/g, "0") : undefined)
-  );
+  // A dry run of `run` needs no node, and its command is in the environment.
+  const document = type === "bash_task" ? {} : (typeDocument ?? (await client.taskType(type)));
+  const doubt = headerDoubt(table, name, usesOf(document, environment));
+  if (doubt === undefined) return;
+  throw usage(harmless(`${doubt}; ${asLines}, or --each-format table if it is the header.`));
 }

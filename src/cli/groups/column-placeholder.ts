@@ -1,143 +1,70 @@
-import { type Columns, variableNameOf } from "../../core/group/item-table.ts";
-import { otherLanguageOf } from "../../core/task-type/shebang.ts";
-import { scanShell } from "../../core/task-type/shell-scan.ts";
-import type { Place } from "../../core/task-type/shell-state.ts";
-import { columnMark, isScript, placeholder } from "./item-placeholder.ts";
+import { BlanketError } from "../../core/errors.ts";
+import {
+  asText,
+  type Braces,
+  bracesIn,
+  columnFormsIn,
+  type Header,
+} from "../../core/group/braces.ts";
+import { shellWord } from "../../present/shell-word.ts";
+import { columnMark, emptyBracesMark, typedLine } from "./item-placeholder.ts";
 
-// `{2}`, `{NAME}` and `{{.NAME}}` also have meanings in regular expressions, awk, jq and Python. So
-// they are filled in only where those are ruled out, and otherwise stay as they are, with a
-// warning.
+/** A longer command is not repeated in an error. */
+const shownCharactersMax = 200;
 
-/** What comes before a placeholder. */
-interface Context {
-  /** The earlier words, each followed by a space. */
-  readonly words: string;
-  /** The start of its own word, without quotes, and with a NUL for each placeholder. */
-  readonly prefix: string;
-  readonly place: Place;
-}
-
-type Verdict = { readonly column?: string; readonly warning?: string };
-
-const candidate =
-  /(?<![$\\])(?:\{\{ *\.?\w+(?:[.-]\w+)* *\}\}|(?<!\{)\{(?:\w+(?:[.-]\w+)+|-?\w+(?: \w+)*(?:\.|\/\/?|\/\.)?|0?%|0#|##|\.{2,3}|\+[./]+|\d*=[^{}]*=)\})/g;
-const anyPlaceholder = /\{\{[^{}]*\}\}|(?<!\$)\{[\w ./#-]*\}/g;
-const namedForm = /^\{(?:(?!\d)(\w+(?:[.-]\w+)*)|\{ *\.(?!\d)(\w+(?:[.-]\w+)*) *\})\}$/;
-/** As in `{model.lr}`. Unless it names a column, it is most likely another program's. */
-const compoundName = /^[^=]*\w[.-]\w[^=]*$/;
-const shellToken = /(?:\\.|'[^']*'|"(?:\\.|[^"\\])*"|[^\s;&|<>('"\\])+/gs;
-
-/** These words are followed by a program or a template, in which a value would not stay text. */
-const beforeCode = [
-  /\b(?:[gmn]?awk|[jy]q) (?:-[vF] \S+ |--arg(?:json)? \S+ \S+ |(?!-[vFf] |--arg)-\S+ )*$/,
-  /\b(?:python[\d.]*|perl|ruby|node|Rscript) (?:-\S+ )*-[a-z]*[ceE] $/,
-  /\b(?:ba|da|k|z)?sh (?:-\S+ )*-[a-z]*c $/,
-  /\binspect (?:\S+ )*-f $/,
-];
-/** `sed s/{NAME}/…/` looks for the braces themselves. */
-const beforeSedPattern = /\bsed (?:\S+ )*(?:.*; ?)?s[/|#]$/;
-const beforeTemplate = /--(?:format|template)(?: |=[^=]*)$/;
 /**
- * A count in a regular expression needs something to repeat, which is hardly ever `out/` or `--x=`.
+ * Marks the columns in a command, and each `{}` that is not the item, for `shellLineWithItem`.
+ * @throws COMMAND_INVALID if braces could be either a placeholder or text
  */
-const beforeNumber = /^(?:[\w./=-]*\w[/=]|\.{1,2}\/)?(?:\0[\w./-]*[/=]|\0[-_.:,x ]?)*$/;
-/** As in `%{url}`, `HEAD@{u}`, `v1^{commit}`, `$hash{key}`, `$ref->{key}` and `\p{L}`. */
-const beforeOtherName = /(?:[%^]|HEAD@|[$\\]\w+|->)$/;
-const afterRegexAtom = /(?:[\])]|\\.)$/;
+export function markColumns(command: readonly string[], header: Header): readonly string[] {
+  const found = bracesIn(command, header);
+  for (const braces of found) {
+    if (braces.meaning.kind !== "unclear") continue;
+    const message = `${braces.form} ${braces.meaning.problem}. ${howToKeep(braces, command, header)}`;
+    throw new BlanketError("COMMAND_INVALID", message, { placeholder: braces.form });
+  }
+  assertUnsplit(command, header);
+  return replaced(command, found, ({ form, meaning }) => {
+    if (meaning.kind === "column") return columnMark(meaning.column);
+    return meaning.kind === "text" && form === "{}" ? emptyBracesMark : form;
+  });
+}
 
-/** Marks the placeholders of `columns` in a command, for `shellLineWithItem`. */
-export function markColumns(
+function replaced(
   command: readonly string[],
-  columns: Columns,
-): { readonly words: readonly string[]; readonly warnings: readonly string[] } {
-  const [script = ""] = command;
-  const language = otherLanguageOf(script);
-  if (language) return { words: command, warnings: unfilledWarnings(script, language, columns) };
-  const warnings = new Set<string>();
-  function mark(word: string, index: number): string {
-    const isLine = command.length === 1 || isScript(command, index);
-    const places = isLine ? scanShell(word.replaceAll(candidate, "\0"), "bash") : [];
-    const tokens = isLine ? [...word.matchAll(shellToken)] : [];
-    let number = 0;
-    return word.replaceAll(candidate, (form, offset: number) => {
-      const start = tokens.findLast((token) => token.index <= offset)?.index ?? 0;
-      const earlier = isLine
-        ? tokens.filter((token) => token.index < start).map(([text]) => text)
-        : command.slice(0, index);
-      const prefix = word.slice(start, offset).replaceAll(anyPlaceholder, "\0");
-      const { column, warning } = judge(form, columns, {
-        words: earlier.map((text) => `${text.replaceAll(/\s/g, "_")} `).join(""),
-        prefix: isLine ? prefix.replaceAll(/['"]/g, "") : prefix,
-        place: places[number++] ?? "word",
-      });
-      if (warning !== undefined) warnings.add(`${form} is passed on as text, because ${warning}`);
-      return column === undefined ? form : columnMark(column);
-    });
+  found: readonly Braces[],
+  textOf: (braces: Braces) => string,
+): readonly string[] {
+  const words = [...command];
+  for (const braces of found.toReversed()) {
+    const { word, offset, form } = braces;
+    const old = words[word] ?? "";
+    words[word] = old.slice(0, offset) + textOf(braces) + old.slice(offset + form.length);
   }
-  return { words: command.map(mark), warnings: [...warnings] };
+  return words;
 }
 
-/** The placeholders in `text` that name one of `columns`. */
-export function columnFormsIn(text: string, columns: Columns): readonly string[] {
-  return (text.match(candidate) ?? []).filter((form) => columnOf(form, columns) !== undefined);
+/** Gives the whole command, because the user's own shell would remove an escape outside quotes. */
+function howToKeep(first: Braces, command: readonly string[], header: Header): string {
+  const words = first.place === undefined ? [typedLine(command)] : command;
+  const unclear = bracesIn(words, header).filter(({ meaning }) => meaning.kind === "unclear");
+  const spelling = asText(unclear.find(({ form }) => form === first.form) ?? first);
+  if (spelling === undefined) return "To pass it on as text, rename the column.";
+  const whole = replaced(words, unclear, (braces) => asText(braces) ?? braces.form)
+    .map(shellWord)
+    .join(" ");
+  return whole.length > shownCharactersMax || whole.includes("\n")
+    ? `To pass it on as text, give the command as one argument that has ${spelling} in its place.`
+    : `To pass it on as text, write: -- ${whole}`;
 }
 
-/** Not an error, because braces are syntax in most languages. */
-function unfilledWarnings(script: string, language: string, columns: Columns): readonly string[] {
-  const form = columnFormsIn(script, columns)[0] ?? placeholder.exec(script)?.[0];
-  if (form === undefined) return [];
-  const name = columnOf(form, columns) ?? "BLANKET_ITEM";
-  return [
-    `${form} is passed on as text, because the script is for ${language}; read ${name} from the environment`,
-  ];
-}
-
-function columnOf(form: string, columns: Columns): string | undefined {
-  if (/^\{[1-9]\d*\}$/.test(form)) return columns[Number(form.slice(1, -1)) - 1];
-  const [, short, long] = namedForm.exec(form) ?? [];
-  const name = variableNameOf(short ?? long ?? "");
-  return columns.includes(name) ? name : undefined;
-}
-
-function judge(form: string, columns: Columns, context: Context): Verdict {
-  const { prefix, place } = context;
-  const isNumber = /^\{\d+\}$/.test(form);
-  if (place === "comment" || (isNumber && afterRegexAtom.test(prefix))) return {};
-  const isTemplate = form.startsWith("{{");
-  const isCode = isInCode(context, isTemplate);
-  const isInDoubt = isNumber
-    ? !beforeNumber.test(prefix)
-    : !isTemplate && beforeOtherName.test(prefix);
-  const column = columnOf(form, columns);
-  if (column === undefined) {
-    // A regular expression has no need to repeat something once.
-    const isForeign = isCode || compoundName.test(form) || (isInDoubt && form !== "{1}");
-    return isForeign ? {} : { warning: whyUnknown(form, columns) };
-  }
-  const advice = `to get the column, read the environment variable ${column}`;
-  if (isCode) return { warning: `it is part of a program or template; ${advice}` };
-  if (!["word", "single", "double"].includes(place)) {
-    return { warning: `it cannot be quoted safely there; ${advice}` };
-  }
-  if (!isInDoubt) return { column };
-  const meaning = isNumber ? "a regular expression" : "the syntax of another program";
-  return { warning: `it could be ${meaning}; to get the column, write {{.${column}}}` };
-}
-
-function isInCode({ words, prefix }: Context, isTemplate: boolean): boolean {
-  return (
-    beforeCode.some((pattern) => pattern.test(words)) ||
-    beforeSedPattern.test(words + prefix) ||
-    (isTemplate && beforeTemplate.test(words + prefix))
+/** The user's shell splits `{Train acc}` into two words. */
+function assertUnsplit(command: readonly string[], header: Header): void {
+  const line = command.join(" ");
+  const split = columnFormsIn(line, header).find((form) =>
+    command.every((word) => !word.includes(form)),
   );
-}
-
-function whyUnknown(form: string, columns: Columns): string {
-  const names = columns.flatMap((name) => (name === undefined ? [] : `{${name}}`));
-  if (!/^\{+ *\.?\w[\w ]*\}+$/.test(form)) {
-    return `Blanket does not have this placeholder of GNU parallel; use ${["{}", "{.}", "{/}", "{//}", "{/.}", "{#}", ...names].join(" ")}`;
-  }
-  return names.length === 0
-    ? "only a table or a matrix has columns; use {} for the item"
-    : `it names no column; the columns are ${names.join(" ")}`;
+  if (split === undefined) return;
+  const message = `${split} is split into several arguments; write ${shellWord(split)}.`;
+  throw new BlanketError("COMMAND_INVALID", message, { placeholder: split });
 }

@@ -10,17 +10,17 @@ import { whyUnreadable } from "../../client/uploads/local-file.ts";
 import { readUploads } from "../../client/uploads/upload-word.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { checkedItemsName } from "../../core/group/item-doubts.ts";
 import { formatOfPath, readItemFile } from "../../core/group/item-file.ts";
 import { readTable, type ItemTable } from "../../core/group/item-table.ts";
 import { decodeItemText } from "../../core/group/item-text.ts";
 import type { Items } from "../../core/group/items.ts";
 import { limits } from "../../core/limits.ts";
 import type { ItemFormat } from "../../core/spec/array.ts";
-import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
-import { checkItems, formatWarning } from "./check-items.ts";
+import { checkFormat, checkItems } from "./check-items.ts";
 import { readEachFormat, type GroupFlags } from "./flags.ts";
 import { uploadItems } from "./upload-items.ts";
 
@@ -40,7 +40,7 @@ export interface EachFile {
   readonly isUploads: boolean;
 }
 
-/** Also reports its variables and likely mistakes. @throws COMMAND_INVALID, FIELD_INVALID */
+/** Also reports its variables. @throws COMMAND_INVALID, FIELD_INVALID */
 export async function readEachFile(
   client: Pick<Client, "taskType">,
   task: Pick<NewTask, "type" | "environment">,
@@ -53,11 +53,10 @@ export async function readEachFile(
   const table = format === "table" ? readTable(decodeItemText(bytes, name)) : undefined;
   const items = table ?? readItemFile(bytes, "lines", name);
   const variables = table && (await checkItems(client, task, table, name));
-  if (variables !== undefined && flags.quiet !== true) say(variables);
   const isUploads = flags["upload-items"] === true;
   const isGuessed = flags["each-format"] === undefined && !isUploads;
-  const warning = isGuessed ? formatWarning(items, table, name) : undefined;
-  if (warning !== undefined) say(`blanket: warning: ${harmless(warning)}.`);
+  if (isGuessed) await checkFormat(client, task, { name, items, table }, flags.typeDocument);
+  if (variables !== undefined && flags.quiet !== true) say(variables);
   return { name, bytes, items, table, isUploads };
 }
 
@@ -123,7 +122,7 @@ function extensionOf(path: string, format: ItemFormat): string {
 /** Not random, because a submission that is repeated with its key must have the same uploads. */
 function freePath(extension: string, others: readonly UploadFile[]): string {
   const taken = new Set(others.map(({ destination }) => destination.split("/", 1)[0]));
-  let name = "blanket-items";
+  let name = checkedItemsName;
   while (taken.has(name + extension)) name += "_";
   return name + extension;
 }

@@ -81,6 +81,8 @@ export const groupFlags = {
 export type GroupFlags = GivenFlags<typeof groupFlags> & {
   readonly stdin?: boolean | undefined;
   readonly cwd?: string | undefined;
+  /** The keys of a submitted file, which the node cannot be asked for. */
+  readonly typeDocument?: unknown;
 };
 
 type GroupFields = Pick<NewTask, "after" | "afterAny" | "afterFailure" | "array" | "gang">;

@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
+import { isScript, itemForms } from "../../core/group/braces.ts";
 import type { Item } from "../../core/group/items.ts";
 import { otherLanguageOf } from "../../core/task-type/shebang.ts";
 import { scanShell } from "../../core/task-type/shell-scan.ts";
@@ -10,12 +11,9 @@ import { shellWord } from "../../present/shell-word.ts";
 
 // `{}` becomes a reference to a variable and never the item's text, so an item cannot run as code.
 
-/** `{}` and the forms of GNU parallel, but not `${#}` or a Go template's `{{.}}`. */
-const itemForms = String.raw`(?<!\$)(?:\{\}|(?<!\{)\{(?:\.|/|//|/\.|#)\})`;
 export const placeholder = new RegExp(`(${itemForms})`);
 /** Also matches a {@link columnMark}. */
 const fillable = new RegExp(String.raw`(${itemForms}|\{\0\w+\})`);
-const shellName = /(?:^|\/)(?:ba|da|k|z)?sh$/;
 
 /** POSIX, because the script of `sh -c` gets them too. */
 const expansions: Readonly<Record<string, string>> = {
@@ -37,6 +35,13 @@ const itemAsCommand =
 /** Stands for the variable `name` in a command. No argument can contain a NUL. */
 export function columnMark(name: string): string {
   return `{\0${name}}`;
+}
+
+/** Stands for a `{}` that is text, such as that of `find -exec`. UTF-8 has no lone surrogates. */
+export const emptyBracesMark = "{\uD800}";
+
+function unmarked(line: string): string {
+  return line.replaceAll(emptyBracesMark, "{}");
 }
 
 function expansionOf(form: string): string {
@@ -86,9 +91,12 @@ export function shellLineFor(words: readonly string[], item: Item, index: number
 
 /** Like `shellLine`, but leaves a placeholder without quotes, as it is usually typed. */
 export function typedLine(words: readonly string[]): string {
-  if (words.length === 1) return words.join("");
+  if (words.length === 1) return unmarked(words.join(""));
   const plain = /^(?:[\w@%+:,./=-]|\{+[\w./#%]*\}+)+$/;
-  return words.map((word) => (plain.test(word) ? word : shellWord(word))).join(" ");
+  return words
+    .map(unmarked)
+    .map((word) => (plain.test(word) ? word : shellWord(word)))
+    .join(" ");
 }
 
 /** Returns the text for a placeholder. `before` is the line up to it. */
@@ -100,18 +108,12 @@ function joinWords(
   ofLine: (line: string) => string,
 ): string {
   const [only] = words;
-  if (words.length === 1 && only !== undefined) return otherLanguageOf(only) ? only : ofLine(only);
-  return words
-    .map((word, index) => (isScript(words, index) ? shellWord(ofLine(word)) : ofWord(word)))
-    .join(" ");
-}
-
-/** In `sh -c SCRIPT` the inner shell must expand the variable, or it would parse the item. */
-export function isScript(words: readonly string[], index: number): boolean {
-  return (
-    /^-[a-z]*c[a-z]*$/.test(words[index - 1] ?? "") &&
-    words.slice(0, index).some((word) => shellName.test(word))
+  if (words.length === 1 && only !== undefined)
+    return unmarked(otherLanguageOf(only) ? only : ofLine(only));
+  const quoted = words.map((word, index) =>
+    isScript(words, index) ? shellWord(ofLine(word)) : ofWord(word),
   );
+  return unmarked(quoted.join(" "));
 }
 
 function expandWord(word: string): string {

@@ -54,20 +54,18 @@ export function flagsInUsersCommand(id: string, words: readonly Word[]): readonl
   return words.slice(words.indexOf(program)).filter(({ kind }) => kind !== "argument");
 }
 
-/** For lines that are valid, but probably do not mean what they do. */
-export function warningOf(
-  id: string,
-  words: readonly Word[],
-  isTerminal: boolean,
-): string | undefined {
+/** Refuses a line whose command may start or end elsewhere. @throws COMMAND_INVALID */
+export function checkCommandStart(id: string, words: readonly Word[], isTerminal: boolean): void {
   const early = argumentsBeforeEnd(words)[argumentsBeforeCommand[id] ?? -1];
   if (early !== undefined) {
-    return `${JSON.stringify(early)} comes before --, but starts the command; a flag takes one value, so repeat the flag or use quotes.`;
+    const message = `${JSON.stringify(early)} comes before --, but would start the command; a flag takes one value, so repeat the flag, or ${putDashes}`;
+    throw new BlanketError("COMMAND_INVALID", message);
   }
   // Scripts may rely on this order, but a person probably meant `run -- grep -i word`.
   const [misplaced] = isTerminal ? flagsInUsersCommand(id, words) : [];
-  if (misplaced?.kind !== "flag") return undefined;
-  return `${misplaced.typed} is read as Blanket's flag; if it is not, ${putDashes}`;
+  if (misplaced?.kind !== "flag") return;
+  const message = `${misplaced.typed} could be Blanket's flag or the command's; write Blanket's flags first, and ${putDashes}`;
+  throw new BlanketError("COMMAND_INVALID", message);
 }
 
 function wrongValue(

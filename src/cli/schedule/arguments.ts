@@ -103,7 +103,7 @@ export function commandTask(
   command: string,
   given: { readonly type: string | undefined; readonly environment: object | undefined },
 ) {
-  if (given.type !== undefined) {
+  if (given.type !== undefined && given.type !== "bash_task") {
     throw usage("pass either --type or a command after --; a task type has its own command.");
   }
   if (Object.hasOwn(given.environment ?? {}, "DEFAULT_COMMAND")) {

@@ -20,7 +20,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, refuseFlags, usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { readGang } from "../groups/flags.ts";
-import { say, sayWarnings } from "../terminal/terminal.ts";
+import { say } from "../terminal/terminal.ts";
 import { explainType, replacementIn, sendIfFile } from "../type-file/word.ts";
 import {
   commandTask,
@@ -59,7 +59,7 @@ type Flags = GivenFlags<typeof editFlags>;
 export class ScheduleEdit extends Command {
   static override summary = "Change a schedule.";
   static override description = [
-    "Changes only what you pass, for the runs that do not exist yet. Words after -- replace the command, and a file such as ./flow.toml replaces the type or the earlier file. A new time applies from now on, and makes no past tick due.",
+    "Changes only what you pass, for the runs that do not exist yet. Words after -- replace the command; to replace a type with them, add --type bash_task. A file such as ./flow.toml replaces the type or the earlier file. A new time applies from now on, and makes no past tick due.",
     "To clear --title, --start, --end, --nodes, --keep-runs, --name or --cwd, pass an empty value. --nodes '' also undoes --on-every-node and --gang.",
   ].join("\n\n");
   static override usage = "schedule edit SCHEDULE [WHEN] [FILE|-- COMMAND…]";
@@ -88,6 +88,7 @@ export class ScheduleEdit extends Command {
     const zone = flags.tz === undefined ? {} : { timezone: canonicalZone(flags.tz) };
     const client = connect(flags);
     const before = await findSchedule(client, args.schedule);
+    if (command !== undefined && type === undefined) assertLosesNoType(before);
     const policies = readPolicies(flags, zone.timezone ?? before.timezone);
     const implied = impliedAlerts(before, flags);
     const { file, words: uploaded } = await sendFile(client, before, type, flags);
@@ -109,7 +110,7 @@ export class ScheduleEdit extends Command {
       if (isEmpty(edit)) throw usage("nothing to change; see `blanket schedule edit --help`.");
       return client.editSchedule(before.name, edit as Edit, { ...options, files });
     }).catch(explainType(type, file));
-    sayEffects(before, saved, command);
+    sayEffects(saved);
     await reportSaved(saved, flags);
   }
 }
@@ -124,11 +125,10 @@ async function sendFile(
   return replacementIn(client, { type: task.type, files: task.uploads ?? [] }, flags.file);
 }
 
-function sayEffects(before: ScheduleView, saved: SavedSchedule, command: string | undefined): void {
+function sayEffects(saved: SavedSchedule): void {
   if (saved.source !== null && saved.result === "changed") {
     say(`blanket: warning: it comes from ${saved.source}; applying that again undoes this edit.`);
   }
-  if (command !== undefined) sayWarnings(lostTypeWarnings(before));
   const isRunning = saved.recentRuns.some(({ state }) => !isFinal(state));
   if (isAlways(saved) && saved.result === "changed" && isRunning && !saved.paused) {
     const restart = `blanket cancel all --schedule ${saved.name}`;
@@ -136,15 +136,16 @@ function sayEffects(before: ScheduleView, saved: SavedSchedule, command: string 
   }
 }
 
-function lostTypeWarnings({ task: { type }, source }: ScheduleView): readonly string[] {
-  if (type === "bash_task") return [];
+/** A command replaces the whole type. @throws COMMAND_INVALID */
+function assertLosesNoType({ task: { type }, source }: ScheduleView): void {
+  if (type === "bash_task") return;
   const advice =
     source === scheduleSourceOf(type)
-      ? `to keep them, change the command in ${type}.toml and apply that file`
-      : `to go back, pass --type ${type}`;
-  return [
-    `it now runs as bash_task, without the directory, shell, variables and other settings of the type ${type}; ${advice}`,
-  ];
+      ? `change the command in ${type}.toml and apply that file`
+      : "change the command in the type";
+  throw usage(
+    `a new command would run without the directory, shell, variables and other settings of the type ${type}; ${advice}, or add --type bash_task to drop them.`,
+  );
 }
 
 function isEmpty(fields: object): boolean {

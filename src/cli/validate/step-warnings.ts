@@ -1,13 +1,10 @@
+import type { Client } from "../../client/client.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { dataWarnings, globAdvice, isSensor } from "../../core/group/step-data.ts";
+import { inputsIn } from "../../core/group/step-text.ts";
 import { isTable } from "../../core/input/is-table.ts";
-import { hidesShebang } from "../../core/task-type/shebang.ts";
-import { placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
-import { readActions } from "../../core/task-type/template-actions.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
-import { placeholder } from "../groups/item-placeholder.ts";
-import { neverRunWarnings } from "./never-runs.ts";
-import { dataWarnings, isSensor, skippedDataProblems } from "./step-data.ts";
 
 /** A type that a step can run, with the keys of its file. */
 interface KnownType {
@@ -17,25 +14,18 @@ interface KnownType {
 }
 
 /**
- * Likely mistakes in a valid type. `types` are those that exist, or undefined if no node was asked.
- * `nearby` are the other files that are being checked.
+ * Likely mistakes that leave a type valid. `types` are those that exist, or undefined if no node
+ * was asked. `nearby` are the other files that are being checked.
  */
 export function typeWarnings(
   { name, document, type }: Partial<Pick<LoadedType, "document" | "type">> & { name: string },
   types?: readonly KnownType[],
   nearby: readonly KnownType[] = [],
 ): readonly string[] {
-  const literal = literalPlaceholders(document, "").map((problem) => `${name} ${problem}`);
-  if (type?.steps === undefined) {
-    const ignored = type && ignoredShebang(type);
-    return ignored ? [...literal, `${name} ${ignored}`] : literal;
-  }
+  if (type?.steps === undefined) return [];
   const inSteps = type.steps.flatMap((step) =>
     [
       missingType(step, types),
-      step.work.kind === "inline" && ignoredShebang(step.work.type),
-      barePlaceholder(step),
-      shellInCreates(step),
       globInList(step),
       idleGrowth(step, types),
       ...nestedKeys(step, document, [...nearby, ...(types ?? [])]),
@@ -43,48 +33,22 @@ export function typeWarnings(
       problem && !isSensor(step) ? `the step ${step.name} of ${name} ${problem}` : [],
     ),
   );
-  const skipped = skippedDataProblems(type).map(({ message }) => message.slice(0, -1));
-  return [
-    ...literal,
-    ...inSteps,
-    ...idleSharedGrowth(type),
-    ...dataWarnings(type),
-    ...neverRunWarnings(type),
-    ...skipped,
-  ];
+  return [...inSteps, ...idleSharedGrowth(type), ...dataWarnings(type)];
 }
 
-/** The keys in which placeholders are filled in, and those that only people read. */
-const filledKey =
-  /^(?:steps\.[\w-]+\.)?(?:command|wait_for|cleanup\.command|creates|approve|uses\[\d+\]|documentation|(?:environment\.\w+\[\d+\]\.)?description)$/;
-const stepValueKey = /^steps\.[\w-]+\.environment\.default\[\d+\]\.value$/;
-
-function literalPlaceholders(value: unknown, key: string): readonly string[] {
-  if (Array.isArray(value))
-    return value.flatMap((item, index) => literalPlaceholders(item, `${key}[${index}]`));
-  if (isTable(value)) {
-    const isUpload = /^steps\.[\w-]+\.each$/.test(key) && ("file" in value || "files" in value);
-    if (isUpload && !("step" in value)) return [];
-    return Object.entries(value).flatMap(([name, child]) =>
-      literalPlaceholders(child, key === "" ? name : `${key}.${name}`),
-    );
+/** Warns about globs in the command of a task that has the dependencies `after`. */
+export async function dependencyGlobs(
+  client: Pick<Client, "tasks">,
+  after: readonly string[],
+  line: string,
+): Promise<readonly string[]> {
+  const globs = inputsIn(line).filter(({ name, isGlob }) => isGlob && after.includes(name));
+  const warnings: string[] = [];
+  for (const name of new Set(globs.map((glob) => glob.name))) {
+    const found = await client.tasks({ name, reverseSort: true, limit: 1 }).catch(() => []);
+    if (found[0]?.group?.kind === "array") warnings.push(`the command ${globAdvice(name)}`);
   }
-  if (typeof value !== "string" || filledKey.test(key)) return [];
-  const [name] = placeholdersIn(value);
-  const isStepValue = stepValueKey.test(key);
-  if (name === undefined || (isStepValue && readActions(value).faults.length === 0)) return [];
-  const why = isStepValue
-    ? "which stays as it is, because the value also has another template action"
-    : "where placeholders are not filled in";
-  return [
-    `has {{.${name}}} in ${key}, ${why}; unless the text is for another program, write the value itself, or use $${name} in the command`,
-  ];
-}
-
-function ignoredShebang(type: TaskType): string | undefined {
-  return hidesShebang(type, type.command.source)
-    ? "has a #! line, which is ignored because executor is set; remove one of them"
-    : undefined;
+  return warnings;
 }
 
 function missingType({ work }: Step, types?: readonly KnownType[]): string | undefined {
@@ -113,32 +77,13 @@ function nestedKeys({ name, work }: Step, document: unknown, types: readonly Kno
   );
 }
 
-function barePlaceholder({ work, items }: Step): string | undefined {
-  if (work.kind !== "inline" || items === undefined) return undefined;
-  // `find -exec` and `xargs -I` have a `{}` of their own.
-  const own = work.type.command.source.replaceAll(/(?:\s-(?:exec|execdir|ok)\s|\bxargs\s).*/g, "");
-  const form = placeholder.exec(own)?.[0];
-  return (
-    form && `has ${form} in its command, which only \`blanket run\` replaces; use "$BLANKET_ITEM"`
-  );
-}
-
-function shellInCreates({ creates = "" }: Step): string | undefined {
-  const name = /\$\{?([A-Za-z_]\w*)/.exec(creates)?.[1];
-  if (name !== undefined)
-    return `has $${name} in creates, which no shell expands; write {{.${name}}}`;
-  return creates.includes("$(")
-    ? "has $(…) in creates, which no shell expands; pass the value as a variable, and write {{.NAME}}"
-    : undefined;
-}
-
 /** Not a URL, a regular expression or a cron expression. */
-function isGlob(item: string): boolean {
+function isFileGlob(item: string): boolean {
   return /\*\.|\/.*\*|\*\//.test(item) && !/[\s:^$]|\.\*./.test(item);
 }
 
 function globInList({ items }: Step): string | undefined {
-  const glob = items?.kind === "list" ? items.items.find(isGlob) : undefined;
+  const glob = items?.kind === "list" ? items.items.find(isFileGlob) : undefined;
   return (
     glob &&
     `has ${glob} in the list of each, where it is one item; for a member for each uploaded or included file, write each = { files = ${JSON.stringify(glob)} }`

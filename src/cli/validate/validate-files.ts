@@ -8,12 +8,13 @@ import { parseTaskType } from "../../contract/task-type/file.ts";
 import { taskTypeSchema } from "../../contract/task-type/schema.ts";
 import { placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
 import { createNestingCheck, type WrittenType } from "../../core/group/nesting.ts";
+import { skippedDataProblems } from "../../core/group/step-data.ts";
+import { typeMistakes } from "../../core/group/type-mistakes.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
 import { scheduleOptionProblems } from "./driver-options.ts";
-import { skippedDataProblems } from "./step-data.ts";
 
 export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
   Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "hook" | "steps">> &
@@ -62,7 +63,11 @@ export function validateNesting(
 
 /** Nodes load a type with these problems, so that a type that is already stored keeps working. */
 function withLateProblems(report: TypeReport, places = (): KeyPlaces => new Map()): TypeReport {
-  const found = [...skippedDataProblems(report.type), ...scheduleOptionProblems(report.type)];
+  const found = [
+    ...typeMistakes(report),
+    ...skippedDataProblems(report.type),
+    ...scheduleOptionProblems(report.type),
+  ];
   if (found.length === 0) return report;
   const known = places();
   return { ...report, valid: false, problems: found.map((each) => placeProblem(each, known)) };

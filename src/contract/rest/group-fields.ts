@@ -1,7 +1,7 @@
 // The fields of a submission that make it a dependent or an array.
 
 import { didYouMean } from "../../core/did-you-mean.ts";
-import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
+import { inlineItems, paddingMistake, parseRanges } from "../../core/group/inline-items.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { dependencyFields } from "../../core/input/task-list.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
@@ -112,7 +112,7 @@ function parseItems(
 ): ArrayRequest["items"] {
   switch (source) {
     case "range":
-      if (typeof value === "string") return counted({ kind: "range", ranges: parseRanges(value) });
+      if (typeof value === "string") return counted(parseRange(value));
       throw refused('array.range must be a string, such as "1-1000", "0-100:5" or "1,3,7-9".');
     case "matrix":
       return counted({ kind: "matrix", axes: parseAxes(value, environment) });
@@ -134,6 +134,12 @@ function parseItems(
 function counted(items: InlineItems): InlineItems {
   inlineItems(items);
   return items;
+}
+
+function parseRange(text: string): InlineItems {
+  const padding = paddingMistake(text);
+  if (padding !== undefined) throw refused(`array.range ${padding}.`);
+  return { kind: "range", ranges: parseRanges(text) };
 }
 
 function parseAxes(matrix: unknown, environment: Environment): readonly Axis[] {

@@ -22,6 +22,13 @@ export function parseRanges(text: string): readonly Range[] {
   return sorted;
 }
 
+/** A member would get 1 for `01-10`, and write to another file than was meant. */
+export function paddingMistake(range: string): string | undefined {
+  const padded = /(?<![\d:])0\d+/.exec(range)?.[0];
+  if (padded === undefined) return undefined;
+  return `drops leading zeros, so ${padded} would become ${Number(padded)}; remove them, and pad the number in the command with $(printf %0${padded.length}d "$BLANKET_ITEM")`;
+}
+
 function parseRange(part: string): Range {
   const [, first, last = first, stride = "1"] = rangePattern.exec(part) ?? [];
   const shown = JSON.stringify(part.slice(0, limits.valueCharactersMax));

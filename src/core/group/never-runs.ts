@@ -1,15 +1,15 @@
 // Finds the steps whose conditions contradict each other. If in doubt, a step may run.
 
-import { variablePrefix } from "../../core/group/plan.ts";
-import { stepsAbove } from "../../core/group/step-order.ts";
-import { mergedEnvironment } from "../../core/task-type/environment.ts";
-import type { Step, TaskType } from "../../core/task-type/task-type.ts";
+import { mergedEnvironment } from "../task-type/environment.ts";
+import type { Step, TaskType, TypeProblem } from "../task-type/task-type.ts";
+import { variablePrefix } from "./plan.ts";
 import { isSensor } from "./step-data.ts";
+import { stepsAbove } from "./step-order.ts";
 
 type Links = (step: Step) => readonly Step[];
 
 /** Names only the first such step of a chain, because those below it have the same cause. */
-export function neverRunWarnings(workflow: TaskType): readonly string[] {
+export function neverRunProblems(workflow: TaskType): readonly TypeProblem[] {
   const steps = (workflow.steps ?? []).filter((step) => !isSensor(step));
   const byName = new Map(steps.map((step) => [step.name, step]));
   const needsOf: Links = ({ needs }) => needs.flatMap((name) => byName.get(name) ?? []);
@@ -22,7 +22,8 @@ export function neverRunWarnings(workflow: TaskType): readonly string[] {
     const why = handlerConflict(ran) ?? valueConflict(ran, sourceOf);
     if (why === undefined) return [];
     dead.add(step);
-    return `the step ${step.name} of ${workflow.name} can never run, because ${why}; to run it after a skipped step, set if = "no_failure"`;
+    const message = `the step ${step.name} of ${workflow.name} can never run, because ${why}; to run it after a skipped step, set if = "no_failure".`;
+    return { key: `steps.${step.name}`, message };
   });
 }
 

@@ -1,13 +1,12 @@
 // Finds the steps that use variables, results or files which will not reach them.
 
-import type { Client } from "../../client/client.ts";
-import { mayBeTable } from "../../core/group/item-file.ts";
-import { variablePrefix } from "../../core/group/plan.ts";
-import { stepsAbove } from "../../core/group/step-order.ts";
-import { assignedIn, createStepFinder, inputsIn } from "../../core/group/step-text.ts";
-import { mayRunAfterFailure } from "../../core/spec/dependency.ts";
-import { placeholdersIn } from "../../core/task-type/step-controls.ts";
-import type { Step, TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
+import { mayRunAfterFailure } from "../spec/dependency.ts";
+import { placeholdersIn } from "../task-type/step-controls.ts";
+import type { Step, TaskType, TypeProblem } from "../task-type/task-type.ts";
+import { mayBeTable } from "./item-file.ts";
+import { variablePrefix } from "./plan.ts";
+import { stepsAbove } from "./step-order.ts";
+import { assignedIn, createStepFinder, inputsIn } from "./step-text.ts";
 
 /** A step among the others of its workflow. */
 interface Placed {
@@ -60,19 +59,59 @@ function isArray({ items, gang }: Step): boolean {
   return (items ?? gang) !== undefined;
 }
 
-export function dataWarnings(workflow: TaskType): readonly string[] {
-  const warnings = [...placedSteps(workflow)].flatMap((placed) => {
-    const { step } = placed;
-    const results = new Map(namesIn(placed).map((name) => [name, missingResult(name, placed)]));
-    const isOpen = (name: string) => results.get(name) === undefined;
-    const own = isSensor(step)
-      ? []
-      : [...unfilledVariables(placed, isOpen), ...unmetConditions(placed, isOpen)];
-    return [...results.values(), ...own, ...arrayGlobs(placed)].flatMap((problem) =>
-      problem === undefined ? [] : `the step ${tableOf(step)} of ${workflow.name} ${problem}`,
-    );
+/** The steps that read a result which does not reach them. */
+export function dataProblems(workflow: TaskType): readonly TypeProblem[] {
+  return problemsOf(workflow, (placed) =>
+    namesIn(placed).flatMap((name) => missingResult(name, placed) ?? []),
+  );
+}
+
+/** The steps that need a variable which nothing declares or sets. A submission sets `given`. */
+export function unsetProblems(
+  workflow: TaskType,
+  given: readonly string[],
+): readonly TypeProblem[] {
+  if (!workflow.steps?.some(({ onlyIf, templates }) => onlyIf ?? templates)) return [];
+  return problemsOf(workflow, (placed) => {
+    const { step, followed } = placed;
+    const { items } = [step, ...followed].at(-1) ?? step;
+    // A table's columns are not known until it is read.
+    if (isSensor(step) || (items && "file" in items && mayBeTable(items.file))) return [];
+    const isOpen = (name: string) =>
+      !given.includes(name) && missingResult(name, placed) === undefined;
+    return [...unfilledVariables(placed, isOpen), ...unsetConditions(placed, isOpen)];
   });
-  return [...new Set(warnings)];
+}
+
+export function dataWarnings(workflow: TaskType): readonly string[] {
+  const others = problemsOf(workflow, (placed) => [
+    ...itemConditions(placed),
+    ...arrayGlobs(placed),
+  ]);
+  return [...unsetProblems(workflow, []), ...others].map(({ message }) => message.slice(0, -1));
+}
+
+function problemsOf(
+  workflow: TaskType,
+  find: (placed: Placed) => readonly string[],
+): readonly TypeProblem[] {
+  const problems = new Map<string, TypeProblem>();
+  for (const placed of placedSteps(workflow)) {
+    for (const problem of find(placed)) {
+      const message = `${subjectOf(placed)} ${problem}.`;
+      problems.set(message, { key: `steps.${tableOf(placed.step)}`, message });
+    }
+  }
+  return [...problems.values()];
+}
+
+function subjectOf({ step, workflow }: Placed): string {
+  return `the step ${tableOf(step)} of ${workflow.name}`;
+}
+
+/** As in docker's `{{.Names}}`. Variables are mostly in upper or in lower case. */
+export function isGoField(name: string, { variables }: TaskType): boolean {
+  return /^[A-Z]+[a-z]/.test(name) && variables.every((variable) => variable.name !== name);
 }
 
 /** The steps that `creates` can skip although another step cannot run without their data. */
@@ -84,7 +123,7 @@ export function skippedDataProblems(workflow: TaskType | undefined): readonly Ty
     for (const other of placed.above) {
       if (other.creates === undefined || !usesData(placed, other)) continue;
       const { name } = other;
-      const message = `the step ${tableOf(placed.step)} of ${workflow.name} uses the files or results of ${name}, so it fails whenever creates skips ${name}: read ${other.creates} instead, or remove creates.`;
+      const message = `${subjectOf(placed)} uses the files or results of ${name}, so it fails whenever creates skips ${name}: read ${other.creates} instead, or remove creates.`;
       problems.set(message, { key: `steps.${name}.creates`, message });
     }
   }
@@ -102,22 +141,7 @@ function usesData(placed: Placed, other: Step): boolean {
   );
 }
 
-/** Warns about globs in the command of a task that has the dependencies `after`. */
-export async function dependencyGlobs(
-  client: Pick<Client, "tasks">,
-  after: readonly string[],
-  line: string,
-): Promise<readonly string[]> {
-  const globs = inputsIn(line).filter(({ name, isGlob }) => isGlob && after.includes(name));
-  const warnings: string[] = [];
-  for (const name of new Set(globs.map((glob) => glob.name))) {
-    const found = await client.tasks({ name, reverseSort: true, limit: 1 }).catch(() => []);
-    if (found[0]?.group?.kind === "array") warnings.push(`the command ${globAdvice(name)}`);
-  }
-  return warnings;
-}
-
-function globAdvice(name: string): string {
+export function globAdvice(name: string): string {
   return `reads inputs/${name}/* with a glob, which puts member 10 before member 2; use \`blanket inputs ${name}\`, which lists the files in item order`;
 }
 
@@ -193,16 +217,18 @@ function missingResult(name: string, placed: Placed): string | undefined {
   if (owners.some((owner) => hasResultsOf(owner, placed))) return undefined;
   const owner = owners.findLast((each) => isResult(name, each, placed));
   if (owner === undefined) return undefined;
-  return isArray(owner)
+  const problem = isArray(owner)
     ? `uses ${name}, but ${owner.name} is an array, whose results are not variables; read blanket.inputs/${owner.name}.tsv, or write each = { follow = "${owner.name}" }`
     : `uses ${name}, but gets no results from ${owner.name}, which is not above it; add ${owner.name} to needs`;
+  return `${problem}. If it is no result, declare it in the workflow's environment.optional`;
 }
 
 /** Those of Blanket's variables that are set before a step starts. */
 const earlyVariable = /^BLANKET_(?:ITEM|INDEX|SCHEDULE|SCHEDULED_AT|RUN_STATE|FAILED_STEPS)$/;
 
 const unknown = "is neither declared nor a result of a step above";
-const declare = "fix the name, or declare it in the workflow's environment.optional";
+const declare =
+  "fix the name, set it for the run, or declare it in the workflow's environment.optional";
 
 function isKnown(name: string, placed: Placed): boolean {
   if (earlyVariable.test(name) || isDeclared(name, placed)) return true;
@@ -210,10 +236,7 @@ function isKnown(name: string, placed: Placed): boolean {
 }
 
 function unfilledVariables(placed: Placed, isOpen: (name: string) => boolean): readonly string[] {
-  const { step, followed } = placed;
-  const { items } = [step, ...followed].at(-1) ?? step;
-  // A table's columns are not known until it is read.
-  if (items !== undefined && "file" in items && mayBeTable(items.file)) return [];
+  const { step } = placed;
   const templates = Object.entries(step.templates ?? {});
   const given = placed.workflow.variables.filter(({ presence }) => presence !== "optional");
   return templates.flatMap(([variable, text], place) => {
@@ -221,19 +244,31 @@ function unfilledVariables(placed: Placed, isOpen: (name: string) => boolean): r
     const isLater = (name: string) => templates.slice(place).some(([other]) => other === name);
     const isFilled = (name: string) =>
       itemNames(placed).includes(name) ||
+      isGoField(name, placed.workflow) ||
       (isLater(name) ? given.some((each) => each.name === name) : isKnown(name, placed));
     const name = placeholdersIn(text).find((each) => isOpen(each) && !isFilled(each));
     if (name === undefined) return [];
-    return `has {{.${name}}} in the value of ${variable}, which stays as it is, because ${name} ${unknown}; unless the text is for another program, ${declare}`;
+    return `has {{.${name}}} in the value of ${variable}, which stays as it is, because ${name} ${unknown}; ${declare}. In another program's template, write {{(.${name})}}`;
   });
 }
 
-function unmetConditions(placed: Placed, isOpen: (name: string) => boolean): readonly string[] {
-  const { step, followed, ownersOf } = placed;
-  return Object.keys(step.onlyIf ?? {}).flatMap((name) => {
-    if (itemNames(placed).includes(name) || ownersOf(name).some((owner) => followed.has(owner)))
-      return `tests ${name} in only_if, which decides for the whole array and does not see what each member gets; test it in the command`;
-    if (!isOpen(name) || isKnown(name, placed)) return [];
-    return `tests ${name} in only_if, but ${name} ${unknown}; ${declare}`;
-  });
+function isOfMembers(name: string, placed: Placed): boolean {
+  const { followed, ownersOf } = placed;
+  return itemNames(placed).includes(name) || ownersOf(name).some((owner) => followed.has(owner));
+}
+
+function itemConditions(placed: Placed): readonly string[] {
+  const names = Object.keys(isSensor(placed.step) ? {} : (placed.step.onlyIf ?? {}));
+  return names
+    .filter((name) => isOfMembers(name, placed))
+    .map(
+      (name) =>
+        `tests ${name} in only_if, which decides for the whole array and does not see what each member gets; test it in the command`,
+    );
+}
+
+function unsetConditions(placed: Placed, isOpen: (name: string) => boolean): readonly string[] {
+  return Object.keys(placed.step.onlyIf ?? {})
+    .filter((name) => !isOfMembers(name, placed) && isOpen(name) && !isKnown(name, placed))
+    .map((name) => `tests ${name} in only_if, but ${name} ${unknown}; ${declare}`);
 }

@@ -90,12 +90,12 @@ export function startsWithWrapper(text = ""): boolean {
   return wrapper.test(text);
 }
 
-export function wrapperWarnings(text = ""): readonly string[] {
+export function wrapperMistake(text = ""): string | undefined {
   const isFollowed =
     startsWithWrapper(text) && /(?:[;\n]\s*|&&|\|\||[&|]\s+)\S/.test(text.replace(wrapper, ""));
   return isFollowed
-    ? [`commands after exec "$SHELL" -c '…' may never run; move them inside the quotes`]
-    : [];
+    ? `has commands after exec "$SHELL" -c '…', which never run; move them inside the quotes`
+    : undefined;
 }
 
 /**

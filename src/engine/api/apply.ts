@@ -2,6 +2,7 @@ import { personOf } from "../../core/access/person.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
+import { typeMistakes } from "../../core/group/type-mistakes.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -18,7 +19,6 @@ import type { StoredType } from "../../core/named/values.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { inputRulesOf } from "../../core/rights/restriction.ts";
-import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import { isSubmittedType, authorOf } from "../../core/spec/submitted-file.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
@@ -74,6 +74,7 @@ async function applyType(
   assertReady(deps);
   const loaded = ports.types.parse(name, toml);
   const type = checkedType(deps, update, loaded);
+  assertNoMistakes(deps, update, loaded);
   assertHookNamesFree(deps, type);
   const silent = await assertNoClash(deps, loaded);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
@@ -107,7 +108,6 @@ async function applyType(
     schedules,
     warnings: [
       ...losses,
-      ...wrapperWarnings(type.command.source),
       ...sourceWarnings(update, before),
       ...silent.map((node) => `${node} did not respond, so it may get the type ${name} later`),
       ...warningsFor(deps, type),
@@ -151,6 +151,14 @@ function checkedType(
     if (undeclared.length > 0) throw environmentError(undeclared);
   }
   return type;
+}
+
+/** A type that is already stored stays valid. An import brings such types, without schedules. */
+function assertNoMistakes({ named }: ApplyApiDeps, update: TypeUpdate, loaded: LoadedType): void {
+  const { name, toml, withSchedules } = update;
+  if (withSchedules === false || named.get("type", name)?.toml === toml) return;
+  const mistakes = typeMistakes(loaded);
+  if (mistakes.length > 0) throw invalidType(name, mistakes);
 }
 
 function assertHookNamesFree({ appliedHooks }: ApplyApiDeps, { name, hooks = [] }: TaskType): void {

@@ -20,7 +20,7 @@ import {
   withBackfill,
   withSettings,
 } from "../../core/schedule/change.ts";
-import { wrapperWarnings } from "../../core/schedule/cron-wrapper.ts";
+import { wrapperMistake } from "../../core/schedule/cron-wrapper.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import { previewOf, upcomingOf } from "../../core/schedule/upcoming.ts";
@@ -51,6 +51,7 @@ import { defaultWarnings } from "../schedules/alerts.ts";
 import { deliverOutbox } from "../schedules/deliver.ts";
 import { type ManualRunDeps, runNow } from "../schedules/manual-run.ts";
 import { scheduleStatus, type ScheduleStatusDeps } from "../schedules/status.ts";
+import { assertStepsGetVariables } from "../submission/ambiguity.ts";
 import { assertDriversRunPerson } from "../submission/check-person.ts";
 import { scheduledSpec } from "../submission/checked-spec.ts";
 import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "../submission/timeout-max.ts";
@@ -251,11 +252,13 @@ async function save(
     await assertDirectoryShared(deps, spec, next.definition.nodes);
     assertPoolKnown(spec, (pool) => deps.named.get("pool", pool));
     assertGangFitsPool(spec, (pool) => deps.named.get("pool", pool));
+    assertStepsGetVariables(deps, spec);
+    const mistake = current && wrapperMistake(spec.environment["DEFAULT_COMMAND"]);
+    if (mistake) throw new BlanketError("FIELD_INVALID", `the job ${mistake}.`, { field: "task" });
     warnings = [
       ...submitter.warningsFor(spec),
       ...mailWarnings(deps, spec),
       ...(spec.notify ? [] : defaultWarnings(deps, next)),
-      ...wrapperWarnings(spec.environment["DEFAULT_COMMAND"]),
       ...rightsWarnings(asked, next.rights),
       ...(await timeoutWarnings(
         deps,

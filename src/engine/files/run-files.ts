@@ -1,6 +1,8 @@
 import { type FileIndex, fixedStart, indexFiles, type RunFile } from "../../core/group/uses.ts";
 import { isWithin } from "../../core/output/match-tree.ts";
 import type { FileReference, Slice } from "../../core/spec/file-reference.ts";
+import { pathBelow } from "../../core/spec/spec.ts";
+import type { TreeFile } from "../../ports/files.ts";
 import { tarEndBytes } from "./fetch-slice.ts";
 import { expandLists } from "./file-lists.ts";
 import { type BlobDeps, requireBlob } from "./require-blob.ts";
@@ -57,4 +59,24 @@ export function joined(slices: readonly Slice[]): readonly Slice[] {
     all.push([last?.[0] ?? start, end]);
   }
   return all;
+}
+
+/** The file at `path` in a run, if this upload places it. */
+export async function openIn(
+  deps: BlobDeps,
+  upload: FileReference,
+  path: string,
+): Promise<TreeFile | undefined> {
+  const { files } = deps.ports;
+  const inner = upload.unpack ? pathBelow(upload.path, path) : undefined;
+  if (upload.unpack ? inner === undefined : upload.path !== path) return undefined;
+  await requireBlob(deps, upload, upload.path);
+  if (upload.slice && !(await entriesOf(deps, upload)).some((entry) => entry.path === inner))
+    return undefined;
+  if (inner !== undefined) return files.openInTree(upload.sha256, inner);
+  return { sizeBytes: upload.sizeBytes, read: () => files.readBlob(upload.sha256) };
+}
+
+export async function entriesOf({ ports }: BlobDeps, { sha256, slice }: FileReference) {
+  return (await ports.files.listTree(sha256)).filter((entry) => isWithin(entry, slice));
 }

@@ -5,17 +5,18 @@ import type { Item, Items } from "../../core/group/items.ts";
 import { stepVariables } from "../../core/group/member-records.ts";
 import type { Plan } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
-import { isWithin, matchPaths, slicesOf } from "../../core/output/match-tree.ts";
+import { matchPaths, slicesOf } from "../../core/output/match-tree.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import type { StepItems } from "../../core/spec/array.ts";
-import { type FileReference, parseFileList, undated } from "../../core/spec/file-reference.ts";
+import { parseFileList, undated } from "../../core/spec/file-reference.ts";
 import { inputsDirectory, isGroupFile, itemsPath } from "../../core/spec/group-files.ts";
-import { pathBelow, type TaskSpec } from "../../core/spec/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { withoutFileParts } from "../../core/spec/submitted-file.ts";
 import { assertDefined, filledWhole } from "../../core/task-type/step-controls.ts";
 import type { StoredBlob, TreeFile } from "../../ports/files.ts";
 import { readWhole } from "../files/blob-text.ts";
 import { expandLists } from "../files/file-lists.ts";
+import { entriesOf, openIn } from "../files/run-files.ts";
 import { requireBlob } from "./availability.ts";
 import { type StepOf, successfulRows } from "./member-rows.ts";
 import { type PlansDeps, readOwnFile } from "./plans.ts";
@@ -175,25 +176,6 @@ function assertIsSheet(items: Items, path: string): void {
       ? `${path} has no items; add a line for each, below the header if it is a table.`
       : `${path} is a JSON array, but needs one item on each line; convert it with jq -r '.[]'.`;
   throw new BlanketError("FIELD_INVALID", message, { path });
-}
-
-async function openIn(
-  deps: PlansDeps,
-  upload: FileReference,
-  path: string,
-): Promise<TreeFile | undefined> {
-  const { files } = deps.ports;
-  const inner = upload.unpack ? pathBelow(upload.path, path) : undefined;
-  if (upload.unpack ? inner === undefined : upload.path !== path) return undefined;
-  await requireBlob(deps, upload, upload.path);
-  if (upload.slice && !(await entriesOf(deps, upload)).some((entry) => entry.path === inner))
-    return undefined;
-  if (inner !== undefined) return files.openInTree(upload.sha256, inner);
-  return { sizeBytes: upload.sizeBytes, read: () => files.readBlob(upload.sha256) };
-}
-
-async function entriesOf({ ports }: PlansDeps, { sha256, slice }: FileReference) {
-  return (await ports.files.listTree(sha256)).filter((entry) => isWithin(entry, slice));
 }
 
 /** A column such as BASH_ENV would let a restricted token run its own code. */

@@ -4,7 +4,8 @@ import { BlanketError } from "../../core/errors.ts";
 import { packsFeature } from "../../core/features.ts";
 import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
-import { invalidArray } from "../../core/group/item-text.ts";
+import { type ItemTable, readTable } from "../../core/group/item-table.ts";
+import { decodeItemText, invalidArray } from "../../core/group/item-text.ts";
 import type { Items } from "../../core/group/items.ts";
 import { variablePrefix, arrayPlan } from "../../core/group/plan.ts";
 import { awaitedRound } from "../../core/group/reopen.ts";
@@ -35,6 +36,7 @@ import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
+import { assertArrayIsClear } from "./ambiguity.ts";
 import { checkedSpec, type CheckedSpecDeps } from "./checked-spec.ts";
 import { itemVariables } from "./plan-step.ts";
 import { assertSpecSize, givenHash } from "./submission-spec.ts";
@@ -56,6 +58,7 @@ interface Source {
   readonly total: number;
   /** Set if the items have variables. */
   readonly items?: Items;
+  readonly table?: ItemTable;
   readonly file?: FileReference;
 }
 
@@ -85,6 +88,7 @@ export async function linkedSpec(
     ...context,
   });
   checkItems(deps, submission, source?.items);
+  if (source) assertArrayIsClear(deps, submission, checked, source);
   const spec: TaskSpec = {
     ...checked,
     environment,
@@ -208,13 +212,15 @@ async function readSource(
   const bytes = await readWhole(deps.ports.files.readBlob(upload.sha256), upload.sizeBytes);
   if (request.kind === "uploads") return listUploads(deps, bytes, upload);
   const format = formatOfPath(path);
-  const items = readItemFile(bytes, format, path.slice(path.lastIndexOf("/") + 1));
+  const name = path.slice(path.lastIndexOf("/") + 1);
+  const table = format === "table" ? readTable(decodeItemText(bytes, name)) : undefined;
+  const items = table ?? readItemFile(bytes, "lines", name);
   const file = { path: itemsPath, sha256: upload.sha256, sizeBytes: upload.sizeBytes };
   return {
     stored: { kind: "file", format },
     total: items.count,
     file,
-    ...(format === "table" && { items }),
+    ...(table && { items, table }),
   };
 }
 

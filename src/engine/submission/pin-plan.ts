@@ -22,6 +22,7 @@ import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Pin, TypeVersions } from "../replica/type-versions.ts";
+import { assertSheetsAreClear } from "./ambiguity.ts";
 import { optionsForSteps, type Run, type StepInRun } from "./plan-step.ts";
 import { assertUsedFiles } from "./plan-uses.ts";
 
@@ -139,6 +140,7 @@ async function includesOfRun(deps: PinPlanDeps, run: Run, pin: Pin | undefined) 
   const isTracked = pin?.entry.includes !== undefined || steps.some(takesFiles);
   const isStored = isTracked || steps.some(({ uses }) => uses);
   const includes = isStored ? await storedIncludes(deps, pin) : [];
+  await assertSheetsAreClear(deps, run, includes);
   return { includes, tracked: isTracked ? includes : [] };
 }
 

@@ -48,25 +48,11 @@ export function inStep(error: unknown, type: TaskType, { name, uses }: Step): un
 
 export function usesWarnings(deps: BlobDeps, spec: TaskSpec): readonly string[] {
   const { type, source } = (spec.workflow && entryOfTask(deps.ports, spec)) ?? {};
-  if (type?.steps === undefined) return [];
-  const defaults = type.variables.filter(({ value }) => value !== undefined);
-  const set = [...Object.keys(spec.environment), ...defaults.map(({ name }) => name)];
-  const inline = type.steps.flatMap(({ name, uses, work }) =>
-    work.kind === "inline" ? { name, uses, command: work.type.command.source } : [],
-  );
-  // A forgotten file fails at once, but a shell takes a forgotten variable for an empty one.
-  const forgotten = inline.flatMap(({ name, uses, command }) => {
-    const read = command.match(/(?<=\$\{?)\w+/g) ?? [];
-    const variable = uses && read.find((one) => set.includes(one) && !uses.variables.includes(one));
-    return variable
-      ? `the step ${name} does not get ${variable}; add "$${variable}" to its uses`
-      : [];
-  });
-  const isLive = source !== "cluster" && type.filesToInclude.length > 0;
-  const loose = isLive ? inline.find(({ uses }) => uses === undefined) : undefined;
-  if (loose === undefined) return forgotten;
+  if (type?.steps === undefined || source === "cluster" || type.filesToInclude.length === 0)
+    return [];
+  const loose = type.steps.find(({ uses, work }) => work.kind === "inline" && uses === undefined);
+  if (loose === undefined) return [];
   return [
-    ...forgotten,
     `steps without uses, such as ${loose.name}, read the included files of ${type.name} when they start, and a retry may miss an edit; add uses, or \`blanket apply\` the type`,
   ];
 }

@@ -40,6 +40,7 @@ import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
+import { assertFileIsClear, assertStepsGetVariables } from "./ambiguity.ts";
 import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
@@ -170,6 +171,8 @@ async function checkAll(
       : withRequirements({ ...linked, publishTo }, [...(linked.requires ?? []), "notify"]);
   const spec = underTimeoutMax(deps, withPerson(underRights(asked, rights), person));
   assertOwnTimeout(deps, spec);
+  assertFileIsClear(deps, spec);
+  assertStepsGetVariables(deps, spec);
   assertClusterSupports(deps, spec);
   if (spec.account !== undefined) await assertDriversRunPerson(deps.ports, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));

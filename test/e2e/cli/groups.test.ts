@@ -182,7 +182,7 @@ test("a table fills in its columns, and a dry run shows the same commands", asyn
   writeFileSync(table, "src\tDst\na.txt\tb $(c)\n");
   const command = ["--", "echo", "{.}", "out/{2}"];
   const guessed = await cli.blanket("run", "--each", table, "--dry-run", ...command);
-  expect(guessed.err).toMatch(/looks like a table.*\n.*\{2\} is passed on.*\nwould run 2 commands/);
+  expect(guessed).toMatchObject({ code: 2, err: expect.stringContaining("looks like a table") });
   const flags = ["run", "--each", table, "--each-format", "table", "-q"];
   expect((await cli.blanket(...flags, "--dry-run", ...command)).out).toBe("echo a 'out/b $(c)'\n");
   expect((await cli.blanket(...flags, "--follow", ...command)).out).toBe("a out/b $(c)\n");
@@ -190,6 +190,22 @@ test("a table fills in its columns, and a dry run shows the same commands", asyn
   const matrix = ["--matrix", "A=1,2", "--matrix", "B=1,2,3,4,5,6", "--dry-run", "--json"];
   const planned = JSON.parse(await cli.output("run", ...matrix, "--", "echo", "{A}-{2}"));
   expect([planned.count, planned.commands[9]]).toEqual([12, "echo 2-4"]);
+});
+
+test("a name that is no column, or an item that would become a header, is refused", async () => {
+  const refusal = (text: string) => ({ code: 2, err: expect.stringContaining(text) });
+  expect(await cli.blanket("run", "--matrix", "LR=1,2", "--", "echo", "{lr}")).toMatchObject(
+    refusal("the columns are {LR}"),
+  );
+  const list = join(await tempDirectory(), "s.csv");
+  writeFileSync(list, "liver\nheart\n");
+  const flags = ["run", "--each", list, "-q", "--follow"];
+  expect(await cli.blanket(...flags, "--", "echo {}")).toMatchObject(refusal("--each-format"));
+  expect(await cli.blanket("submit", "echo_task", "--each", list)).toMatchObject(refusal("liver"));
+  const printed = async (...words: string[]) => (await cli.blanket(...flags, ...words)).out;
+  expect(await printed("--each-format", "lines", "--", "echo {}")).toBe("liver\nheart\n");
+  expect(await printed("--each-format", "table", "--", "echo {}")).toBe("heart\n");
+  expect(await printed("--", "echo {liver}")).toBe("heart\n");
 });
 
 test("a dry run of a workflow lists its steps and items", async () => {

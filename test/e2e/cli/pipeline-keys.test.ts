@@ -112,14 +112,15 @@ test("steps with uses get one version of a node's included file, and a retry see
   expect(plan).toMatch(/rerun 1 of 3.*Changed for say: the file say\.sh/s);
 });
 
-test("apply warns about a workflow that works only once, and validate fails on it", async () => {
-  const applied = await cli.blanket("apply", join(directory, "other"));
-  expect(applied.code).toBe(0);
-  expect(applied.err).toMatch(/warning: literal has \{\{\.DAY\}\}.*\n.*warning: .*skips fetch/);
-  const { code, out } = await cli.blanket("validate", "--json", "literal", "once");
+test("apply and validate refuse a workflow that works only once, or has a stray placeholder", async () => {
+  const other = join(directory, "other");
+  const applied = await cli.blanket("apply", other);
+  expect(applied.code).not.toBe(0);
+  expect(applied.err).toMatch(/literal has \{\{\.DAY\}\}.*\n.*skips fetch/);
+  const { code, out } = await cli.blanket("validate", "--json", other);
   expect(code).toBe(1);
   expect(JSON.parse(out)).toMatchObject([
-    { valid: true, warnings: [expect.stringContaining("outputs[0]")] },
+    { valid: false, problems: [{ key: "outputs[0]" }] },
     { valid: false, problems: [{ key: "steps.fetch.creates" }] },
   ]);
 });

@@ -8,7 +8,7 @@ import { Exec } from "../../../src/cli/commands/exec.ts";
 import { Run } from "../../../src/cli/commands/run.ts";
 import { readWords } from "../../../src/cli/flags/read-words.ts";
 import { checkLeadingFlags, unknownCommand } from "../../../src/cli/mistakes/commands.ts";
-import { warningOf } from "../../../src/cli/mistakes/flags.ts";
+import { checkCommandStart } from "../../../src/cli/mistakes/flags.ts";
 import { outlineOf } from "../../../src/cli/outline/outline.ts";
 import { parseLine } from "../../support/command-lines.ts";
 
@@ -114,16 +114,16 @@ test.each([
   expect(unknownCommand(id).message).toContain(advice);
 });
 
-test("a valid line that is probably a mistake gets a warning", () => {
-  const warn = (id, argv, isTerminal = true) => {
+test("a line whose command may start elsewhere is refused", () => {
+  const check = (id, argv, isTerminal = true) => {
     const { flags } = outlineOf(id, "", { run: Run, exec: Exec }[id]);
-    return warningOf(id, readWords(flags, argv), isTerminal);
+    return () => checkCommandStart(id, readWords(flags, argv), isTerminal);
   };
-  expect(warn("run", ["-f", "a.txt", "b.txt", "--", "make"], false)).toContain('"b.txt"');
-  expect(warn("run", ["grep", "-i", "word"])).toContain("-i ");
-  expect(warn("exec", ["last", "grep", "-i", "word"])).toContain("-i ");
-  expect(warn("run", ["make", "--follow"], false)).toBeUndefined();
-  expect(warn("run", ["make test", "--follow"])).toBeUndefined();
-  expect(warn("run", ["--follow", "make"])).toBeUndefined();
-  expect(warn("exec", ["last", "-i", "--", "grep", "-i"])).toBeUndefined();
+  expect(check("run", ["-f", "a.txt", "b.txt", "--", "make"], false)).toThrow('"b.txt"');
+  expect(check("run", ["grep", "-i", "word"])).toThrow("-i ");
+  expect(check("exec", ["last", "grep", "-i", "word"])).toThrow("-i ");
+  expect(check("run", ["make", "--follow"], false)).not.toThrow();
+  expect(check("run", ["make test", "--follow"])).not.toThrow();
+  expect(check("run", ["--follow", "make"])).not.toThrow();
+  expect(check("exec", ["last", "-i", "--", "grep", "-i"])).not.toThrow();
 });

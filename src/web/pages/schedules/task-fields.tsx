@@ -1,4 +1,3 @@
-import { wrapperWarnings } from "../../../core/schedule/cron-wrapper.ts";
 import { isSubmittedType } from "../../../core/spec/submitted-file.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { formType } from "../../task-form/form-type.ts";
@@ -95,9 +94,6 @@ function CommandField({ form, change }: FormProps) {
         value={form.command}
         onInput={(event) => change({ command: event.currentTarget.value })}
       />
-      {wrapperWarnings(form.command).map((text) => (
-        <small key={text}>Warning: {text}.</small>
-      ))}
     </label>
   );
 }

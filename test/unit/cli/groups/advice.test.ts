@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 
-import { checkItems, formatWarning } from "../../../../src/cli/groups/check-items.ts";
+import { checkFormat, checkItems } from "../../../../src/cli/groups/check-items.ts";
+import { markColumns } from "../../../../src/cli/groups/column-placeholder.ts";
 import { readGroupFields, type GroupFlags } from "../../../../src/cli/groups/flags.ts";
-import { columnWarnings, habitWarnings } from "../../../../src/cli/groups/habits.ts";
+import { checkColumnUses, checkItemUse, habitWarnings } from "../../../../src/cli/groups/habits.ts";
 import { cancelledSentence } from "../../../../src/cli/present/sentence.ts";
 import { renderWhy } from "../../../../src/cli/present/why.ts";
 import { itemRow } from "../../../../src/client/files/download.ts";
@@ -15,29 +16,36 @@ import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
 import type { GroupView } from "../../../../src/core/task/group-view.ts";
 import { shownTask } from "../../../support/shown.ts";
 
-function warned(flags: GroupFlags, line: string, fields: object = {}): string {
-  return habitWarnings({ ...readGroupFields(flags), ...fields }, flags, line.split(" ")).join("\n");
+/** The message of the refusal, or nothing. */
+function refused(flags: GroupFlags, command: string[], given: object = {}): string {
+  const fields = { ...readGroupFields(flags), ...given };
+  try {
+    habitWarnings(fields, flags, command);
+    checkItemUse(markColumns(command, { columns: ["path", "Dst"] }), fields, flags);
+    checkColumnUses(fields, flags, command, { columns: ["path", "Dst"] });
+    return "";
+  } catch (error) {
+    expect(error).toMatchObject({ code: "COMMAND_INVALID" });
+    return error.message;
+  }
 }
 
-test.each<[GroupFlags, string, RegExp]>([
-  [{ each: "list" }, "gzip", /not appended/],
-  [{ array: "1-3" }, "gzip", /not appended/],
-  [{ array: "01-03" }, "echo {}", /01 becomes 1.*%02d/],
-  [{}, "gzip ::: a b", /--each/],
-  [{}, "parallel gzip ::: a b", /^$/],
-  [{ each: "rows.csv" }, "report", /^$/],
-  [{ each: "-" }, "echo {/.}", /^$/],
-  [{ array: "0-100:5" }, "echo $BLANKET_INDEX", /^$/],
-])("%j with %j warns %s", (flags, line, expected) => {
-  expect(warned(flags, line)).toMatch(expected);
-});
-
-test("a placeholder that would not mean the item is reported", () => {
-  const flags = { array: "5-9" };
-  expect(warned(flags, "echo {}", { environment: { A: "{}.txt" } })).toContain("-e A");
-  expect(() => warned(flags, "echo {}", { outputs: ["{}.png"] })).toThrow("use *");
-  expect(() => warned({ ...flags, cwd: "/srv/{}" }, "make")).toThrow("cd {}");
-  expect(() => warned(flags, "echo {#}")).toThrow("use {}");
+test.each<[GroupFlags, string[], RegExp]>([
+  [{ each: "list" }, ["gzip"], /not appended/],
+  [{ each: "list" }, ["env", "BLANKET_ITEM={}", "./job"], /^$/],
+  [{ array: "1-3" }, ['#!/usr/bin/python3\nopen("{}")'], /read BLANKET_ITEM/],
+  [{ array: "01-03" }, ["echo {}"], /01 would become 1.*%02d/],
+  [{ array: "5-9" }, ["echo {#}"], /use \{\}/],
+  [{ array: "5-9", cwd: "/srv/{}" }, ["make"], /cd \{\}/],
+  [{}, ["gzip", ":::", "a", "b"], /--each/],
+  [{}, ["gzip ::: a b"], /--each/],
+  [{}, ["echo 'a ::: b' \\::: c"], /^$/],
+  [{}, ["parallel gzip ::: a b"], /^$/],
+  [{ each: "rows.csv" }, ["report"], /^$/],
+  [{ each: "-" }, ["echo {/.}"], /^$/],
+  [{ array: "0-100:5" }, ["echo $BLANKET_INDEX"], /^$/],
+])("%j with %j is refused with %s", (flags, command, expected) => {
+  expect(refused(flags, command)).toMatch(expected);
 });
 
 const tableOf = (text: string, name: string) => readTable(decodeItemText(Buffer.from(text), name));
@@ -62,24 +70,40 @@ test.each([
   ["a.json", '["a", "b"]', /JSON array/],
   ["stdin", '[\n  {"a": 1},\n  {"a": 2}\n]\n', /JSON array/],
   ["a.jsonl", "[1]\n[2]\n", /^$/],
-  ["a.csv", "a.jpg\nb.jpg\n", /"a.jpg" looks like a value/],
-  ["a.csv", "a.jpg\n", /looks like a value/],
-  ["a.csv", "alice,30\nbob,41\n", /"30" looks like a value/],
-  ["a.csv", "S1\nS2\n", /looks like a value/],
+  ["a.csv", "a.jpg\nb.jpg\n", /"a.jpg" may be an item/],
+  ["a.csv", "a.jpg\n", /may be an item/],
+  ["a.csv", "alice,30\nbob,41\n", /"30" may be an item/],
+  ["a.csv", "S1\nS2\n", /may be an item/],
+  ["a.csv", "liver\nheart\n", /"liver" may be an item/],
+  ["a.csv", "used\nheart\n", /^$/],
+  ["a.csv", "declared\nheart\n", /^$/],
+  ["a.csv", "used,S1\nheart,S2\n", /^$/],
   ["a.csv", "file,fastq_1,Sepal.Width\na.jpg,a_1.fq,3.5\n", /^$/],
-])("%s with %j warns %s", (name, text, expected) => {
+])("%s with %j is refused with %s", async (name, text, expected) => {
   const table = formatOfPath(name) === "table" ? tableOf(text, name) : undefined;
   const items = table ?? readItemFile(Buffer.from(text), "lines", name);
-  expect(formatWarning(items, table, name) ?? "").toMatch(expected);
+  const type = { command: "cp $used liver.txt", environment: { required: [{ name: "declared" }] } };
+  const checking = checkFormat(
+    { taskType: async () => type },
+    { type: "t" },
+    { name, items, table },
+  );
+  expect((await checking.catch(({ message }) => message)) ?? "").toMatch(expected);
 });
 
 test.each<[string, object, RegExp]>([
-  ['cp {} "out/$dst" ${DST}', {}, /^\$dst .*\n\$DST /],
+  ['cp {} "out/$dst"', {}, /^\$dst /],
+  ["cp {} ${DST}", {}, /^\$DST /],
   ['dst=1; echo $dst $Dst "$PATH"', {}, /^$/],
+  ["jq --arg dst {Dst} '$dst'", {}, /^$/],
   ["echo $dst", { environment: { dst: "1" } }, /^$/],
-  ["true", { environment: { A: "{Dst}" }, outputs: ["{2}.png"] }, /--output\n.*-e A/],
-])("with the columns path and Dst, %j and %j warn %s", (line, fields, expected) => {
-  expect(columnWarnings(fields, {}, [line], ["path", "Dst"]).join("\n")).toMatch(expected);
+  ["true", { environment: { A: "{Dst}" } }, /-e A/],
+  ["true", { environment: { A: "{}" } }, /-e A.*\{ \}/],
+  ["true", { environment: { A: '{"b":{}}' } }, /^$/],
+  ["true", { outputs: ["{2}.png"] }, /--output; use \*/],
+  ["true", { outputs: ["{}.png"] }, /--output; use \*/],
+])("with the columns path and Dst, %j and %j are refused with %s", (line, fields, expected) => {
+  expect(refused({ each: "rows.csv" }, [line], fields)).toMatch(expected);
 });
 
 test("a column may set PATH only if the type declares it", async () => {

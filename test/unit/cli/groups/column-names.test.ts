@@ -4,6 +4,8 @@ import { markColumns } from "../../../../src/cli/groups/column-placeholder.ts";
 import { readGroupFields } from "../../../../src/cli/groups/flags.ts";
 import { habitWarnings } from "../../../../src/cli/groups/habits.ts";
 import { columnMark } from "../../../../src/cli/groups/item-placeholder.ts";
+import { readTable } from "../../../../src/core/group/item-table.ts";
+import { decodeItemText } from "../../../../src/core/group/item-text.ts";
 
 test("--matrix renames a variable as a table does, and says so", () => {
   const flags = { matrix: ["batch-size=2,4", "_a__b=1"] };
@@ -16,10 +18,21 @@ test("--matrix renames a variable as a table does, and says so", () => {
 
 test.each(["{model.lr}", "{model-lr}", "{{.model.lr}}"])("%s is the renamed column", (form) => {
   const words = [`train model.lr=${columnMark("model_lr")}`];
-  expect(markColumns([`train model.lr=${form}`], ["model_lr"])).toEqual({ words, warnings: [] });
+  expect(markColumns([`train model.lr=${form}`], { columns: ["model_lr"] })).toEqual(words);
 });
 
-test("other names with dots stay as they are, without a warning", () => {
-  const words = ["echo {a.b} {a-z} {1..3} {{.State.Pid}} '${model.lr}'"];
-  expect(markColumns(words, ["model_lr"])).toEqual({ words, warnings: [] });
+test.each(["Train acc", "Loss (%)", "val/acc", "Größe", "2020"])(
+  "{%s} names its header",
+  (cell) => {
+    const table = readTable(decodeItemText(Buffer.from(`id,${cell}\n1,2\n`), "t.csv"));
+    const mark = columnMark(table.columns[1]);
+    expect(markColumns(["echo", `{${cell}}`], table)).toEqual(["echo", mark]);
+    expect(markColumns([`echo {${cell}} > out`], table)).toEqual([`echo ${mark} > out`]);
+  },
+);
+
+test("a header that the user's shell has split is refused", () => {
+  expect(() => markColumns(["echo", "{Train", "acc}"], { columns: ["Train_acc"] })).toThrow(
+    "'{Train acc}'",
+  );
 });

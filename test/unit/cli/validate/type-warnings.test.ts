@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { typeWarnings } from "../../../../src/cli/validate/step-warnings.ts";
 import { validateFiles, validateView } from "../../../../src/cli/validate/validate-files.ts";
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
+import { typeMistakes } from "../../../../src/core/group/type-mistakes.ts";
 import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 
@@ -17,6 +18,12 @@ function warnings(toml: string): readonly string[] {
   const loaded = load(toml);
   expect(loaded.problems).toEqual([]);
   return typeWarnings(loaded, others);
+}
+
+function mistakes(toml: string): readonly string[] {
+  const loaded = load(toml);
+  expect(loaded.problems).toEqual([]);
+  return typeMistakes(loaded).map(({ message }) => message);
 }
 
 /** A workflow with the step `s`, after a step and an array that both write results. */
@@ -32,8 +39,9 @@ const variable = (value: string) => `environment.default = [{ name = "V", value 
 const growth = "retry = { attempts = 2, memory_growth = 2 }";
 
 test.each([
-  ['type = "plan"', /runs the type plan.*change it to plain/],
-  ['array = "1-2"\ncommand = "echo {}"', /has \{\} in its command/],
+  ['array = "1-2"\ncommand = "echo {}"', /has \{\}, which only/],
+  ['matrix.LR = [1]\ncommand = "train {lr} {{.LR}}"', /has \{lr\}.*\$LR/],
+  ['array = "01-10"', /leading zeros/],
   ['matrix.A = ["{{.X}}"]', /\{\{\.X\}\} in steps\.s\.matrix\.A\[0\]/],
   ['each = ["a", "{{ .X }}"]', /steps\.s\.each\[1\]/],
   ['each = { step = "build", files = "{{.X}}/*" }', /steps\.s\.each\.files/],
@@ -41,34 +49,46 @@ test.each([
   ['tags = ["{{.X}}"]', /steps\.s\.tags/],
   ['needs = ["build"]\nonly_if.BUILD_TAG = "{{.X}}"', /steps\.s\.only_if\.BUILD_TAG/],
   ['container.image = "app:{{.X}}"', /steps\.s\.container\.image/],
-  [variable("{{.X}}"), /\{\{\.X\}\} in the value of V.*declare/],
-  [variable("{{.BLANKET_TASK_ID}}"), /BLANKET_TASK_ID/],
-  [variable("{{.V}}"), /\{\{\.V\}\} in the value of V/],
   [variable("{{.BLANKET_ITEM}} {{.A.B}}"), /another template action/],
   [variable("{{.BUILD_TAG}}"), /BUILD_TAG.*add build to needs/],
   ['creates = "/data/${DAY}.csv"', /\$DAY in creates.*\{\{\.DAY\}\}/],
-  ['needs = ["part"]\ncommand = "cat inputs/part/*/o"', /blanket inputs part/],
-  [`needs = ["part"]\ncommand = 'cat "inputs/part"/*/o'`, /blanket inputs part/],
   ['command = "echo $BUILD_TAG"', /BUILD_TAG.*add build to needs/],
   ['command = "echo ${PACK_FILE}"', /PACK_FILE.*add pack to needs/],
   ['environment.optional = [{ name = "BUILD_TAG" }]', /add build to needs/],
   ['wait_for = "test $BUILD_TAG"\napprove = "{{.BUILD_TAG}}?"', /step s of w uses BUILD_TAG/],
   ['needs = ["part"]\ncommand = "echo $PART_ROWS"', /blanket\.inputs\/part\.tsv/],
   ["only_if.BUILD_TAG = 1", /add build to needs/],
-  ["only_if.MODE = 1", /MODE in only_if.*declare/],
-  ["matrix.A = [1]\nonly_if.A = 1", /A in only_if.*whole array/],
-  ['each.follow = "part"\nonly_if.PART_ROWS = 1', /PART_ROWS in only_if.*whole array/],
+])("a step with %j has one mistake", (keys, expected) => {
+  expect(mistakes(flow(keys))).toEqual([expect.stringMatching(expected)]);
+});
+
+test.each([
+  ['type = "plan"', /runs the type plan.*change it to plain/],
+  ['needs = ["part"]\ncommand = "cat inputs/part/*/o"', /blanket inputs part/],
+  [`needs = ["part"]\ncommand = 'cat "inputs/part"/*/o'`, /blanket inputs part/],
   ['each = ["data/*.fastq"]', /\{ files = "data\/\*\.fastq" \}/],
   ['type = "sized"\nretry.memory_growth = 2', /retry\.attempts/],
   [`type = "plain"\n${growth}`, /resources\.memory/],
+  [variable("{{.X}}"), /\{\{\.X\}\} in the value of V.*declare/],
+  [variable("{{.BLANKET_TASK_ID}}"), /BLANKET_TASK_ID/],
+  [variable("{{.V}}"), /\{\{\.V\}\} in the value of V/],
+  ["only_if.MODE = 1", /MODE in only_if.*declare/],
+  ["matrix.A = [1]\nonly_if.A = 1", /A in only_if.*whole array/],
+  ['each.follow = "part"\nonly_if.PART_ROWS = 1', /PART_ROWS in only_if.*whole array/],
 ])("a step with %j gets one warning", (keys, expected) => {
   expect(warnings(flow(keys))).toEqual([expect.stringMatching(expected)]);
+  expect(mistakes(flow(keys))).toEqual([]);
 });
 
 test.each([
   [`command = "true"\n${variable("{{.X}}")}`, /^w has \{\{\.X\}\} in environment\.default\[0\]/],
   ['command = "true"\noutputs = ["{{.X}}"]', /in outputs\[0\]/],
   [flow("", variable("{{.BUILD_TAG}}")), /in environment\.default\[0\]/],
+])("the file %j has one mistake", (toml, expected) => {
+  expect(mistakes(toml)).toEqual([expect.stringMatching(expected)]);
+});
+
+test.each([
   [flow("", 'retry.memory_growth = 2\nresources.memory = "1GB"'), /retry\.attempts/],
   [flow('resources.memory = "1GB"', growth), /build, part, pack; set resources\.memory/],
 ])("the file %j gets one warning", (toml, expected) => {
@@ -76,6 +96,9 @@ test.each([
 });
 
 test.each([
+  variable("{{.Names}} {{(.ID)}}"),
+  'labels.format = "{{.Names}}"',
+  'matrix.LR = [1]\ncommand = "train {{.LR}} {epoch}"',
   'array = "1-2"\ncommand = "find . -exec rm {} +"',
   'command = "echo {}"\ndescription = "{{.X}}"\ncleanup.command = "rm {{.X}}"',
   'wait_for = "test {{.X}}"\ncreates = "/{{.X}}"\napprove = "{{.X}}?"\neach.file = "{{.X}}"',
@@ -95,7 +118,7 @@ test.each([
   'each = ["2*3", "*/5 * * * *", "https://a/*", "^a.*b$"]',
   `type = "sized"\n${growth}`,
 ])("a step with %j gets no warning", (keys) => {
-  expect(warnings(flow(keys))).toEqual([]);
+  expect([...mistakes(flow(keys)), ...warnings(flow(keys))]).toEqual([]);
 });
 
 test("the shipped types get no warning", () => {
@@ -128,7 +151,6 @@ test.each([
   expect(validateFiles(path)).toMatchObject([{ valid, problems }]);
   const view = { ...load(daily(keys)).document, name: "w", valid: true, problems: [] };
   expect(validateView(view as unknown as TaskTypeView).valid).toBe(valid);
-  expect(warnings(daily(keys))).toHaveLength(problems.length);
 });
 
 test.each([
@@ -158,8 +180,8 @@ test.each([
   ['needs = ["a"], only_if.MODE = "b", wait_for = "true"', /only_if of a and that of join/],
   ['needs = ["later", "undo"]', /success of a and of undo/],
 ])("a join with %j can never run", (keys, why) => {
-  expect(warnings(branches(keys))).toEqual([expect.stringMatching(why)]);
-  expect(warnings(branches(keys))[0]).toMatch(/^the step join .*no_failure/);
+  expect(mistakes(branches(keys))).toEqual([expect.stringMatching(why)]);
+  expect(mistakes(branches(keys))[0]).toMatch(/^the step join .*no_failure/);
 });
 
 test.each([
@@ -172,7 +194,7 @@ test.each([
   ['needs = ["a", "b"]', 'needs = ["a", "undo"], if = "failure"'],
   ['needs = ["undo"], each.follow = "a"', undefined],
 ])("a join with %j can run", (keys, other) => {
-  expect(warnings(branches(keys, other))).toEqual([]);
+  expect(mistakes(branches(keys, other))).toEqual([]);
 });
 
 test("a schedule's option must exist for a built-in driver", async () => {
@@ -186,10 +208,11 @@ test("a schedule's option must exist for a built-in driver", async () => {
 
 test.each([
   ['executor = "/bin/sh"\ncommand = "#!/bin/bash -e\\nfalse"', 1],
-  ['executor = "bash"\nsteps.s.command = "#!/usr/bin/env python3\\nexit(1)"', 1],
+  ['executor = "sh"\nsteps.s.command = "#!/usr/bin/env python3\\nexit(1)"', 1],
+  ['executor = "bash"\ncommand = "#!/bin/sh -e\\nfalse"', 0],
   ['executor = "python3"\ncommand = "#!/usr/bin/env python3\\nexit(1)"', 0],
   ['executor = "bash"\ncommand = "#!/bin/bash\\nfalse"', 0],
   ['command = "#!/bin/bash -e\\nfalse"', 0],
-])("%j gets %i warnings that executor hides its #! line", (toml, count) => {
-  expect(warnings(toml)).toEqual(Array(count).fill(expect.stringMatching(/#! line.*executor/)));
+])("%j has %i mistakes, because executor hides its #! line", (toml, count) => {
+  expect(mistakes(toml)).toEqual(Array(count).fill(expect.stringMatching(/#! line.*executor/)));
 });

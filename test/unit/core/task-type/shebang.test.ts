@@ -104,9 +104,8 @@ it("refuses words after a script, which would all be taken for a program and its
   expect(() => shellLine(["#!/bin/sh\necho $1", "a"])).toThrow("takes no arguments");
 });
 
-it("leaves the braces of another language alone in an array, and says so", () => {
+it("leaves the braces of another language alone in an array", () => {
   const script = '#!/usr/bin/python3\nseen = {}\nprint(f"{lr}")';
-  const { words, warnings } = markColumns([script], ["lr"]);
+  const words = markColumns([script], { columns: ["lr"] });
   expect(shellLineWithItem(words, false)).toBe(script);
-  expect(warnings).toEqual([expect.stringContaining("read lr from the environment")]);
 });

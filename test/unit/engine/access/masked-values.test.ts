@@ -81,7 +81,7 @@ it("shows the rest of an item", async () => {
 
 it("does not serve the items or the plan of a group as uploads", async () => {
   const cluster = await startGroupCluster(["rabbit"]);
-  const files = [await cluster.upload("items.csv", `DB_PASSWORD\n${secret}\n`)];
+  const files = [await cluster.upload("items.csv", `DB_PASSWORD,N\n${secret},1\n`)];
   const { id } = await cluster.workflow(step(""), { array: { items: table }, files });
   const read = (path: string) => cluster.at((control) => control.taskFile(id, path));
   const error = await read(".blanket/items").catch((caught) => caught);

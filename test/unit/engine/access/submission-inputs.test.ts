@@ -151,7 +151,7 @@ const links: readonly Row[] = [
   ["a matrix of a passed variable", matrix("TARGET"), refused],
   ["a table of a declared variable", items("file", () => "SCENE\n1\n"), "accepted"],
   ["a table of an undeclared variable", items("file", () => "SCENE,BASH_ENV\n1,2\n"), refused],
-  ["a table of a passed variable", items("file", () => "TARGET\n1\n"), refused],
+  ["a table of a passed variable", items("file", () => "TARGET,SCENE\n1,1\n"), refused],
   ["allowed files as items", handedOut("data/a"), "accepted"],
   ["other files as items", handedOut("run.sh"), refused],
   ["a dependency with outputs", following({ type: "render", outputs: ["out"] }), "accepted"],

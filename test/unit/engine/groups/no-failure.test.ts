@@ -7,7 +7,8 @@ import { expect, test } from "vitest";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
 const alone = ["rabbit"];
-const release = `[steps]
+const release = `environment.optional = [{ name = "MIGRATE" }]
+[steps]
 test = { command = "test" }
 migrate = { command = "migrate", needs = ["test"], only_if = { MIGRATE = "yes" } }
 deploy = { command = "deploy", needs = ["migrate"], if = "no_failure" }`;
@@ -45,7 +46,8 @@ test("what may stand above it", async () => {
   await apply("inner", release);
   const never = 'only_if = { MODE = "never" }';
   const join = 'command = "join", if = "no_failure"';
-  const run = await workflow(`[steps]
+  const run = await workflow(`environment.optional = [{ name = "MODE" }]
+[steps]
 lint = { command = "lint", allow_failure = true }
 undo = { command = "undo", needs = ["lint"], if = "failure" }
 sub = { type = "inner" }

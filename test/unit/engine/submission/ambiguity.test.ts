@@ -1,0 +1,87 @@
+/**
+ * Goal: a node refuses what would succeed with a wrong result, whichever client sends it.
+ * Method: a whole engine in virtual time.
+ */
+import { expect, it } from "vitest";
+
+import { submittedFilePath } from "../../../../src/core/spec/submitted-file.ts";
+import { startGroupCluster } from "../../../support/group-cluster.ts";
+
+const start = () => startGroupCluster(["rabbit"]);
+const refusal = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });
+const matrix = { items: { kind: "matrix", axes: [{ name: "LR", values: ["1"] }] } };
+
+it("refuses a placeholder of run in an array's command, and in no other task", async () => {
+  const { apply, submit } = await start();
+  await apply("shell", `command = 'eval "$DEFAULT_COMMAND"'`);
+  const run = (DEFAULT_COMMAND: string, array?: object) =>
+    submit({ type: "shell", environment: { DEFAULT_COMMAND }, ...(array && { array }) });
+  await expect(run("train {lr}", matrix)).rejects.toMatchObject(refusal("FIELD_INVALID", "$LR"));
+  await expect(run("gzip {}", matrix)).rejects.toMatchObject({ code: "FIELD_INVALID" });
+  await run("train $LR {epoch}; find . -exec rm {} +", matrix);
+  await run("train {lr} {}");
+});
+
+it("refuses a table whose header may be an item", async () => {
+  const { apply, submit, upload } = await start();
+  await apply("job", 'command = "a"\nenvironment.optional = [{ name = "organ" }]');
+  const each = async (path: string, text: string) =>
+    submit({
+      type: "job",
+      array: { items: { kind: "file", path } },
+      files: [await upload(path, text)],
+    });
+  await expect(each("s.csv", "liver\nheart\n")).rejects.toMatchObject(
+    refusal("FIELD_INVALID", "liver"),
+  );
+  await each("s.csv", "organ\nheart\n");
+  await each("s.txt", "liver\nheart\n");
+});
+
+it.each([
+  ["echo $BLANKET_ITEM", "liver"],
+  ["echo {liver}", "$liver"],
+])("refuses the step %j over a table of one column", async (command, text) => {
+  const { workflow, upload } = await start();
+  const files = [await upload("s.csv", "liver\nheart\n")];
+  const toml = (line: string) => `steps.a = { command = '${line}', each.file = "s.csv" }`;
+  await expect(workflow(toml(command), { files })).rejects.toMatchObject(
+    refusal("FIELD_INVALID", text),
+  );
+  await workflow(toml("echo $BLANKET_ITEM $liver"), { files });
+});
+
+it("refuses a new type with a mistake, and keeps one that is stored", async () => {
+  const { at, apply, submit, upload } = await start();
+  const toml = 'steps.a = { command = "gzip {}", each = ["x"] }';
+  const invalid = refusal("TYPE_INVALID", "$BLANKET_ITEM");
+  await expect(apply("old", toml)).rejects.toMatchObject(invalid);
+  await apply("bash_task", 'command = "a"');
+  const files = [await upload(submittedFilePath, toml)];
+  await expect(submit({ type: "./old.toml", files })).rejects.toMatchObject(invalid);
+  await at((control) => control.applyType({ name: "old", toml, withSchedules: false }, "import"));
+  await apply("old", toml);
+  await submit({ type: "old" });
+});
+
+it("refuses a step that reads a variable which its uses hides", async () => {
+  const { workflow } = await start();
+  const toml = (uses: string) => `steps.a = { command = "train $LR", uses = [${uses}] }`;
+  const environment = { LR: "1" };
+  await expect(workflow(toml(""), { environment })).rejects.toMatchObject({
+    code: "VARIABLE_MISSING",
+    details: { name: "LR", step: "a" },
+  });
+  await workflow(toml('"$LR"'), { environment });
+});
+
+it.each(["only_if.MODE = 1", 'environment.default = [{ name = "V", value = "{{.MODE}}" }]'])(
+  "refuses a step with %s if nothing sets or declares that variable",
+  async (key) => {
+    const { workflow } = await start();
+    const toml = `steps.a = { command = "a", ${key} }`;
+    await expect(workflow(toml)).rejects.toMatchObject(refusal("VARIABLE_MISSING", "MODE"));
+    await workflow(toml, { environment: { MODE: "1" } });
+    await workflow(`environment.optional = [{ name = "MODE" }]\n${toml}`);
+  },
+);
