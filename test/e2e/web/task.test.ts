@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import type { Page } from "playwright-core";
@@ -155,3 +155,14 @@ test(
     });
   },
 );
+
+test("the log and the details say that a log was deleted", smoke, async ({ node, open }) => {
+  const { id } = await node.submit(bash("echo frogs"));
+  await node.reaches(id, "SUCCESS");
+  const { resultDir } = await node.task(id);
+  rmSync(join(resultDir, "blanket.stdout.log"));
+  const page = await open(`tasks/${id}`);
+  await page.locator(".log-bar", { hasText: "was deleted" }).waitFor();
+  await page.getByRole("link", { name: "Details" }).click();
+  await page.locator(".facts", { hasText: "was deleted" }).waitFor();
+});
