@@ -85,6 +85,7 @@ export function valueText(
     return `auto:${config.slotsMin}-${config.slots}`;
   if (isBatchSystem(setting)) return batchText(config[setting]);
   if (setting === "timeoutMsMax") return durationText(config.timeoutMsMax);
+  if (setting === "logBytesMax") return logLimitText(config.logBytesMax);
   if (setting === "visibleGpus") return gpusText(config.visibleGpus);
   if (setting === "container") return containerText(config.container);
   if (setting === "allocations") return Object.keys(config.allocations).join(", ");
@@ -95,11 +96,15 @@ export function valueText(
       .map(([name, kind]) => `${name} (${kind})`)
       .join(", ");
   }
-  return [config[setting] ?? []].flat().join(", ");
+  return [config[setting]].flat().join(", ");
 }
 
 function durationText(ms: number | undefined): string {
   return ms === undefined ? "-" : formatDuration(ms);
+}
+
+function logLimitText(bytes: number | undefined): string {
+  return bytes ? String(bytes) : "a tenth of the free disk space";
 }
 
 function gpusText(gpus: ConfigView["visibleGpus"]): string {

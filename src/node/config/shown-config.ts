@@ -6,6 +6,8 @@ export function shownConfig({ join, secret, notes: _notes, ...rest }: NodeConfig
   const hasSecret = join.secret !== undefined || secret !== undefined;
   return {
     ...rest,
+    // The JSON always has a number here. 0 means that the limit follows the disk.
+    logBytesMax: rest.logBytesMax ?? 0,
     channels: channelKinds(rest.channels),
     plugins: Object.fromEntries(
       Object.entries(rest.plugins).map(([name, { kind }]) => [name, kind]),

@@ -162,7 +162,7 @@ test("the log and the details say that a log was deleted", smoke, async ({ node,
   const { resultDir } = await node.task(id);
   rmSync(join(resultDir, "blanket.stdout.log"));
   const page = await open(`tasks/${id}`);
-  await page.locator(".log-bar", { hasText: "was deleted" }).waitFor();
+  expect(await page.locator(".log-bar", { hasText: "was deleted" }).innerText()).toMatch(/stdout/);
   await page.getByRole("link", { name: "Details" }).click();
   await page.locator(".facts", { hasText: "was deleted" }).waitFor();
 });
