@@ -24,7 +24,6 @@ from typing import Any
 import cloudpickle
 
 from ._blobs import Blob, blob_of, spool
-from ._errors import log
 from ._runner import CALLS_DIRECTORY, INLINE_BYTES_MAX
 from ._unpickle import own_classes
 
