@@ -142,7 +142,7 @@ function stopsOf({ first, before, after, start, end }: PlacedCall, kills: boolea
   // Such a loop runs no EXIT trap.
   if (isLoopInSubshell && !kills)
     stops.push({ at: start, text: `${keepStatus} && ${doNothing}; ` });
-  // Bash has no statuses for a pipeline in the background. This one runs in a subshell's foreground.
+  // Bash has no statuses for a pipeline in the background. With `&&`, a subshell runs it.
   if (isJob && before === "|" && !kills)
     stops.push({ at: end, text: ` && ${doNothing} || ${keepStatus} ` });
   // The next command may be a subshell that replaces `$!`.

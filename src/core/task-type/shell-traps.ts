@@ -8,7 +8,7 @@ import { quoteWord } from "./template.ts";
 /** How often a shell looks whether its background jobs have ended. */
 const pauseMs = 100;
 
-/** In the task's directory. Its first line is `CODE LINE COMMAND`, with `jobs` as a special code. */
+/** In the task's directory. Its first line is `CODE LINE COMMAND`. The code may also be `jobs`. */
 export const failureName = ".blanket-failure";
 
 /**
@@ -21,10 +21,12 @@ const errorTrap = `'{ blanket_error "$?" "$LINENO" "\${PIPESTATUS[@]}" "$_"; } 2
 
 /** `blanket_commands` is a ring of the latest commands, each as `LINE COMMAND`. */
 const report = `
-blanket_file= blanket_failure= blanket_over= blanket_ending= blanket_waited= blanket_count=16 blanket_commands=()
+blanket_file= blanket_failure= blanket_over= blanket_ending= blanket_waited=
+blanket_count=16 blanket_commands=()
 [[ \${BLANKET_OUTPUT-} != /* ]] || blanket_file=\${BLANKET_OUTPUT%/*}/${failureName}
 blanket_write() {
-  [[ ! $blanket_failure || -s $blanket_file ]] || printf '%s\\n' "$blanket_failure" >>"$blanket_file" || :
+  [[ ! $blanket_failure || -s $blanket_file ]] ||
+    printf '%s\\n' "$blanket_failure" >>"$blanket_file" || :
 } 2>/dev/null
 blanket_note() {
   [[ $blanket_failure$blanket_over ]] || { blanket_failure="$1 \${2:0:200}"; blanket_write; }
@@ -48,8 +50,9 @@ blanket_pipeline() {
     blanket_is "0 $BASH_COMMAND" "$blanket_piped" && return 0
   fi
   blanket_statuses="$*"
-  while parts=("\${blanket_commands[at-- & 15]-0}" \${parts[@]+"\${parts[@]}"}); ((\${#parts[@]} < $#)); do
-    blanket_is "\${parts[0]}" "$blanket_piped" || break
+  while :; do
+    parts=("\${blanket_commands[at-- & 15]-0}" \${parts[@]+"\${parts[@]}"})
+    ((\${#parts[@]} < $#)) && blanket_is "\${parts[0]}" "$blanket_piped" || break
   done
   at=0
   for status; do
@@ -58,7 +61,9 @@ blanket_pipeline() {
     for part in "\${parts[@]:at}"; do
       part=\${part#* }
       [[ $part != grep\\ -* ]] || { part=\${part#grep }; part=grep\${part%% *}; }
-      case $part in head | head\\ * | grep-*q* | grep-m*) ((status > 125 && status < 193)) || continue 2 ;; esac
+      case $part in
+      head | head\\ * | grep-*q* | grep-m*) ((status > 125 && status < 193)) || continue 2 ;;
+      esac
     done
     ((at == 1 || \${#parts[@]} == $#)) || parts[at - 1]=\${parts[0]%% *}
     blanket_note "$status" "\${parts[at - 1]}"
@@ -84,7 +89,8 @@ blanket_collect() {
   for pid; do
     [[ $pid == *[!0-9]* || ! \${blanket_jobs[pid]-} ]] && continue
     status=0
-    if [[ ! $blanket_ending ]] && disown -h "$pid" 2>/dev/null; then command wait "$pid" || status=$?
+    if [[ ! $blanket_ending ]] && disown -h "$pid" 2>/dev/null; then
+      command wait "$pid" || status=$?
     elif kill -0 "$pid" 2>/dev/null; then continue
     else command wait "$pid" 2>/dev/null || status=$?
     fi
@@ -95,7 +101,8 @@ blanket_collect() {
   return 0
 }
 blanket_ended() {
-  (($1 == 0 || $1 == 141 || $1 > 128 && blanket_kills)) || [[ "$1 $2" == "127 0" ]] || blanket_note "$1" "$2"
+  (($1 == 0 || $1 == 141 || $1 > 128 && blanket_kills)) || [[ "$1 $2" == "127 0" ]] ||
+    blanket_note "$1" "$2"
 }
 blanket_wait() {
   local blanket_status=0 blanket_pid=\${@:$#}
@@ -104,7 +111,8 @@ blanket_wait() {
   elif [[ $1 != -* ]]; then blanket_collect "\${@:1:$#-1}" || return
   fi
   command wait "$@" || blanket_status=$?
-  if [[ $# != 0 && $1 != -* && $blanket_pid && $blanket_pid != *[!0-9]* ]] && ! kill -0 "$blanket_pid" 2>/dev/null; then
+  if [[ $# != 0 && $1 != -* && $blanket_pid && $blanket_pid != *[!0-9]* ]] &&
+    ! kill -0 "$blanket_pid" 2>/dev/null; then
     blanket_waited=\${blanket_jobs[blanket_pid]-}
     unset "blanket_jobs[$blanket_pid]"
   fi
@@ -146,7 +154,8 @@ blanket_end() {
   blanket_write
   [[ $blanket_failure && $blanket_failure != jobs* ]] || return "$status"
   local line=\${blanket_failure#* }
-  [[ -s $blanket_file ]] || echo "blanket: a command failed on line \${line%% *}; add \\"|| true\\" to allow that." >&3
+  [[ -s $blanket_file ]] ||
+    echo "blanket: a command failed on line \${line%% *}; add \\"|| true\\" to allow that." >&3
   return $((status ? status : \${blanket_failure%% *}))
 }`;
 
@@ -162,7 +171,8 @@ blanket_step() {
     blanket_level=$BASH_SUBSHELL blanket_jobs=()
     ((!blanket_pipes)) || trap ${stepTrap("")} EXIT
   fi
-  [[ $BASH_COMMAND == blanket_* || $BASH_COMMAND == 'exit $?' ]] || blanket_commands[blanket_count++ & 15]="$(($1 - blanket_base)) $BASH_COMMAND"
+  [[ $BASH_COMMAND == blanket_* || $BASH_COMMAND == 'exit $?' ]] ||
+    blanket_commands[blanket_count++ & 15]="$(($1 - blanket_base)) $BASH_COMMAND"
 }
 blanket_exit() {
   blanket_failure=

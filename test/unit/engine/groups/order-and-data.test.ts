@@ -344,11 +344,12 @@ load = { command = "${command}", needs = ["fetch"] }`);
     },
   );
 
-  test.each(["load $FETCH_URL", "FETCH_DIR=x; load $FETCH_DIR", "load /data/inputs/fetch/day.csv"])(
-    "does not fail `%s`, which only seems to use its data",
-    async (command) => {
-      const { run, labels } = await start(command);
-      expect([run.state, labels()]).toEqual(["SUCCESS", [command]]);
-    },
-  );
+  test.each([
+    "load $FETCH_URL",
+    "FETCH_DIR=x && load $FETCH_DIR",
+    "load /data/inputs/fetch/day.csv",
+  ])("does not fail `%s`, which only seems to use its data", async (command) => {
+    const { run, labels } = await start(command);
+    expect([run.state, labels()]).toEqual(["SUCCESS", [command]]);
+  });
 });
