@@ -95,6 +95,14 @@ describe("Slurm", () => {
       expect(await own.ended(id)).toMatchObject({ state: "ERROR", exitCode: 5 });
     });
 
+    it("forwards it past a shell without a trap", async ({ expect }) => {
+      const program = 'trap "exit 5" USR1; echo >ready; while :; do sleep 0.1; done';
+      const { id, job } = await own.start(`true; sh -c '${program}' | cat`);
+      await eventually("its trap is set", () => own.read(id, "ready") === "\n");
+      await slurm().run("scancel", "--batch", "--signal=USR1", job);
+      expect(await own.ended(id)).toMatchObject({ state: "ERROR", exitCode: 5 });
+    });
+
     it("refuses exec and forward into a job", async ({ expect }) => {
       const { id } = await own.start("sleep 600");
       const { err } = await createCli(own.node.url).blanket("exec", id, "--", "true");

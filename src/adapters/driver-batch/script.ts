@@ -239,14 +239,28 @@ log_in() (
 
 ${noteJobsFunction}
 
-forward() {
-  [ -z "$b_pid" ] || kill -s "$1" "$b_pid" 2>/dev/null
+# Field 34 of stat has the signals that a process catches.
+catches() {
+  read -r b_stat <"/proc/$1/stat" || return
+  set -- "$2" \${b_stat##*) }
+  [ $((\${33} & $1)) != 0 ]
 }
+
+# A shell without a trap would die of the signal, so its children that catch it get it instead.
+forward() {
+  [ -n "$b_pid" ] || return
+  b_targets=
+  catches "$b_pid" "$2" ||
+    for b_child in $(grep -ls "^PPid:.$b_pid\\$" /proc/[0-9]*/status | cut -d/ -f3); do
+      ! catches "$b_child" "$2" || b_targets="$b_targets $b_child"
+    done
+  kill -s "$1" \${b_targets:-$b_pid}
+} 2>/dev/null
 
 b_signalled= b_nap=10 b_beat_at=0
 trap 'b_signalled=1' HUP INT TERM
-trap 'forward USR1' USR1
-trap 'forward USR2' USR2
+trap 'forward USR1 512' USR1
+trap 'forward USR2 2048' USR2
 cd /
 # TORQUE may have started this script as the job's shell.
 [ "$SHELL" != "$b_state/script" ] || SHELL=/bin/sh
