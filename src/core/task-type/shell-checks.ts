@@ -65,6 +65,7 @@ function evalOf(setting: string, variable: string): string {
 const readsStatus = /\$\{?\?|\bPIPESTATUS\b|\btrap\b[^\n]*\b(?:ERR|DEBUG|RETURN)\b/;
 const endsByExit = /(?:^|[;\n])\s*exit(?:[ \t]+[^\s;&|]+)?[;\s]*$/;
 const singleAmpersand = /(?<![&|<>;])&(?![&>])/;
+const subshellJob = /\)[^\n;()]*(?<![&|<>])&(?![&>])/;
 const substitution = /\$\((?!\()|[<>]\(|`/;
 const functionOrSource = /\(\s*\)|\b(?:function|source)\b|(?:^|[\s;&|({])\.\s/;
 const wordAfterPipe = /(?<!\|)\|(?!\|)&?[\s\\]*([^\s;&|()`]*)/g;
@@ -84,6 +85,9 @@ function traitsOf(scripts: readonly string[], isOwnVerdict: boolean): ScriptTrai
     isWatched: mayHideFailure && !isOwnVerdict && !judgesItself,
     hasJobs,
     kills: hasCoprocess || (hasJobs && /\b(?:p?kill|killall)\b/.test(text)),
+    hasSubshellJobs:
+      subshellJob.test(text) ||
+      calls.some(({ before, after }) => after === "&" && (before === "&&" || before === "||")),
     exits: /\bexit\b/.test(text),
     hasCalls: functionOrSource.test(text),
     piped: [...text.matchAll(wordAfterPipe)].map(([, word = ""]) => word),
@@ -140,8 +144,7 @@ function stopsOf({ first, before, after, start, end }: PlacedCall, kills: boolea
   const isLoopInSubshell = first === "done" && (isJob || after === "|");
   const stops = [];
   // Such a loop runs no EXIT trap.
-  if (isLoopInSubshell && !kills)
-    stops.push({ at: start, text: `${keepStatus} && ${doNothing}; ` });
+  if (isLoopInSubshell) stops.push({ at: start, text: `${keepStatus} && ${doNothing}; ` });
   // Bash has no statuses for a pipeline in the background. With `&&`, a subshell runs it.
   if (isJob && before === "|" && !kills)
     stops.push({ at: end, text: ` && ${doNothing} || ${keepStatus} ` });

@@ -188,7 +188,8 @@ blanket_exit() {
 const errors = `
 blanket_error() {
   local command=$BASH_COMMAND
-  ((\${#FUNCNAME[@]} == 1)) && (($1 != 141 || BASH_SUBSHELL == 0)) || return 0
+  ((\${#FUNCNAME[@]} == 1)) || return 0
+  ((BASH_SUBSHELL && ($1 == 141 || $1 > 128 && blanket_kills))) && return 0
   local line=$(($2 - blanket_base))
   local failed=\${blanket_commands[(blanket_count - 2) & 15]-$line $command}
   case $command in '(('*) return 0 ;; '( exit $? )'*) ;; '('*) failed=$line ;; esac
@@ -208,6 +209,8 @@ export interface ScriptTraits {
   readonly hasJobs: boolean;
   /** It stops its own jobs, so their signals are no failures, and their pids must not change. */
   readonly kills: boolean;
+  /** It may start a subshell with `&`. */
+  readonly hasSubshellJobs: boolean;
   readonly exits: boolean;
   /** It has functions, or sources a file. */
   readonly hasCalls: boolean;
@@ -234,7 +237,7 @@ export function shellCode(traits: ScriptTraits): string {
     ...(hasSteps ? [steps] : []),
     `\nblanket_base=$((blanket_base - 1 + ${linesBefore}))`,
     // With traps, the last command of a subshell would not take over its pid.
-    ...(kills ? [] : ["\nset -ET"]),
+    ...(kills && traits.hasSubshellJobs ? [] : ["\nset -ET"]),
     `\ntrap ${errorTrap} ERR`,
     // Inside a function, only an `exit` matters.
     ...(hasSteps ? [`\ntrap ${stepTrap(exits ? "" : '${FUNCNAME+":"} ')} DEBUG`] : []),
