@@ -30,6 +30,8 @@ export interface Subject {
   readonly mask: MessageMask;
   /** The name of a task, a schedule or a type as a message may have it. */
   name(name: string): string;
+  /** Replaces a reason that cannot be masked. It quotes only the type's name. */
+  readonly refusal?: string;
 }
 
 type Work = Pick<TaskSpec, "type" | "files" | "environment"> &
@@ -52,8 +54,8 @@ export async function taskSubject(
   record: TaskRecord,
   item?: number,
 ): Promise<Subject> {
-  const { tried, gap } = createLookups(deps);
-  const { spec } = record.decided;
+  const { tried, gap, isTypeMissing } = createLookups(deps);
+  const { spec, value } = record.decided;
   const uploads = spec.files.filter(({ isEnvironment }) => isEnvironment);
   const [entry, opened = [], variables] = await Promise.all([
     tried(findType(deps, spec, record)),
@@ -65,7 +67,19 @@ export async function taskSubject(
     .filter(({ upload }) => upload.secret !== undefined)
     .flatMap((secret) => Object.values(secret.variables));
   const schedule = spec.schedule?.name;
-  return subjectOf(deps, spec, { entry, sealed, secrets, item: variables, schedule, gap: gap() });
+  const found = { entry, sealed, secrets, item: variables, schedule, gap: gap() };
+  const subject = subjectOf(deps, spec, found);
+  const isRefusedTick = schedule !== undefined && value.n === 0 && isStartFailure(deps, record);
+  if (!isRefusedTick || !isTypeMissing()) return subject;
+  return { ...subject, refusal: `could not start: ${noLiveNodeHas(subject.name(spec.type))}` };
+}
+
+function isStartFailure({ presenter }: SubjectDeps, record: TaskRecord): boolean {
+  return presenter.show(record).cause === "start-failed";
+}
+
+function noLiveNodeHas(type: string): string {
+  return `no live node has the type ${type}`;
 }
 
 /** For a message about ticks that did not run. `task` is undefined if the schedule was removed. */
@@ -86,17 +100,22 @@ export async function scheduleSubject(
 /** A lookup that fails must not hold up the message, so it only leaves a gap in the mask. */
 function createLookups(deps: SubjectDeps) {
   let gap: string | undefined;
+  let isTypeMissing = false;
+  function note(error: unknown): undefined {
+    gap = errorMessage(error);
+    isTypeMissing ||= error instanceof BlanketError && error.code === "TYPE_NOT_FOUND";
+  }
   return {
-    tried: <T>(work: Promise<T>) =>
-      inTime(deps, work).catch((error: unknown) => void (gap = errorMessage(error))),
+    tried: <T>(work: Promise<T>) => inTime(deps, work).catch(note),
     gap: () => gap,
+    isTypeMissing: () => isTypeMissing,
   };
 }
 
 /** A reason that only repeats the state is recognised by its text, and quotes nothing. */
-export function maskReason({ mask }: Subject, task: Pick<TaskView, "reason">): string | null {
+export function maskReason(subject: Subject, task: Pick<TaskView, "reason">): string | null {
   const stated = statedReason(task);
-  return stated ? mask.text(stated) : task.reason;
+  return stated ? (subject.refusal ?? subject.mask.text(stated)) : task.reason;
 }
 
 /** Each failure of a group has its own command and variables. */
@@ -128,7 +147,7 @@ async function findType(deps: SubjectDeps, task: Work, record?: TaskRecord): Pro
   const peer = members.others().find((id) => members.find(id)?.member.types[name] !== undefined);
   const answer = peer && (await callNode(deps, peer, { kind: "type", name }, "type"));
   if (answer?.entry?.document) return answer.entry;
-  throw new BlanketError("TYPE_NOT_FOUND", `no live node has the type ${name}`, { type: name });
+  throw new BlanketError("TYPE_NOT_FOUND", noLiveNodeHas(name), { type: name });
 }
 
 async function itemVariables(deps: SubjectDeps, pack: TaskRecord, index: number | undefined) {

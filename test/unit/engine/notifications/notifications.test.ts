@@ -289,7 +289,7 @@ describe("a schedule", () => {
     await schedule({ when: "@every 1m" });
     cluster.machines.otter.killDaemon();
     await cluster.pass(70 * second);
-    const reason = expect.stringContaining("no live node has the type plain");
+    const reason = "could not start: no live node has the type plain";
     expect(sent).toMatchObject([{ event: "failure", schedule: "job", reason }]);
   });
 
