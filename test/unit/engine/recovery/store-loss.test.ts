@@ -113,6 +113,8 @@ describe("whoever waits while the store is away", () => {
     })();
     await world.clock.run(100);
     failAfterBatch(diskFull);
+    // A keeper leaves a log for every run, even an empty one.
+    world.files.write(task.id as never, "blanket.stdout.log", "");
     world.runner.end(task.id);
     await comesBack();
     await reading;
