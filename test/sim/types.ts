@@ -2,6 +2,7 @@ import { loadType } from "../../src/config/task-type/load-type.ts";
 import { parseTaskType } from "../../src/contract/task-type/file.ts";
 import type { TypeEntry } from "../../src/core/task-type/type-entry.ts";
 import type { Types } from "../../src/ports/types.ts";
+import { hookTable } from "../support/hooks.ts";
 import { type Workflow, workflowNames, workflows } from "./workflows.ts";
 
 /** Type files of the simulation, as their TOML reads. What a command does its task says. */
@@ -47,8 +48,15 @@ const pooled = {
 
 export const pooledTypes = Object.keys(pooled) as readonly SimType[];
 
-/** Only the seeds with a hook have it. users/hooks.ts also applies it, with the hook. */
-const hooked = documents.plain;
+/** Each value of the hook's payload becomes a variable. */
+export const hookedToml = `command = "true"${hookTable()}
+variables = { TYPE = "/TYPE", ORDER = "/ORDER", RUNS_MS = "/RUNS_MS", EXITS = "/EXITS" }`;
+
+/**
+ * Only the seeds with a hook have it. users/hooks.ts applies the same text, because a node's file
+ * that differs is a clash. With that file, its tasks still run after the type's record is lost.
+ */
+const hooked = loadType("hooked", Buffer.from(hookedToml)).document;
 
 /** Only users/contest.ts submits it, so no node has fenced it off. */
 const contested = documents.plain;

@@ -1,12 +1,9 @@
 import type { Control } from "../../../src/ports/control/control.ts";
-import { hookSecret, hookTable, signed } from "../../support/hooks.ts";
+import { hookSecret, signed } from "../../support/hooks.ts";
 import { environmentOf } from "../host/program.ts";
+import { hookedToml } from "../types.ts";
 import type { World } from "../world.ts";
 import type { Client } from "./client.ts";
-
-/** The type `hooked` as it is applied. Each value of the payload becomes a variable. */
-const toml = `command = "true"${hookTable()}
-variables = { TYPE = "/TYPE", ORDER = "/ORDER", RUNS_MS = "/RUNS_MS", EXITS = "/EXITS" }`;
 
 interface HookEvent {
   readonly order: string;
@@ -30,7 +27,7 @@ export function createHookSender(
 
   async function apply(control: Control): Promise<void> {
     await control.setSecret("GIT_HOOK", hookSecret, "operator");
-    await control.applyType({ name: "hooked", toml }, "operator");
+    await control.applyType({ name: "hooked", toml: hookedToml }, "operator");
   }
 
   function nextEvent(): HookEvent {
