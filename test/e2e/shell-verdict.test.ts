@@ -109,6 +109,14 @@ test("the dependent of a failed pipeline does not run", async () => {
   expect(await node.task(id)).toMatchObject({ exitCode: 1, cause: "exit-code" });
 });
 
+test("--here names the failure, because the terminal shows none", async () => {
+  const { code, err } = await cli.blanket("run", "--here", "--", "false; true");
+  expect({ code, err }).toEqual({
+    code: 1,
+    err: expect.stringContaining("false failed on line 1"),
+  });
+});
+
 test("a failure shows while the task runs, also after a restart", async () => {
   const release = `${await tempDirectory()}/release`;
   const { id } = await submit(`cat missing\nuntil [ -e ${release} ]; do sleep 0.1; done`);

@@ -8,6 +8,7 @@ import { policies, withRetries } from "../../client/retry.ts";
 import type { NewTask, SubmittedTask } from "../../client/submit.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { detachedLabel } from "../../core/stream/request.ts";
+import { statedReason } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { reportEnd } from "../actions/wait-for-task.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -134,8 +135,9 @@ export async function detach(client: Client, task: TaskView, hasStarted: boolean
   say(`Return to it with \`blanket attach ${id}\`, or give it up with \`blanket cancel ${id}\`.`);
 }
 
-/** A command's own exit code needs no comment. */
+/** A command's own exit code needs no comment, but a failure in the middle of a script does. */
 export function exitAs(task: TaskView): void {
-  if (task.state === "ERROR" && task.exitCode && task.pid > 0) process.exitCode = task.exitCode;
+  const isOwnCode = task.state === "ERROR" && task.pid > 0 && statedReason(task) === null;
+  if (isOwnCode && task.exitCode) process.exitCode = task.exitCode;
   else reportEnd(task, true);
 }

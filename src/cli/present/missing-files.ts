@@ -31,8 +31,8 @@ export function unsentFileHint(task: TaskView): string | undefined {
   if (state !== "ERROR" || !exitCode || cwd || step) return undefined;
   const isSent = (word: string) =>
     files.some(({ path }) => path === "." || `${word}/`.startsWith(`${path}/`));
-  // The target of a redirection need not exist.
-  const words = (defaultEnv["DEFAULT_COMMAND"] ?? "").replaceAll(/>\s*\S+/g, "");
+  // The target of a redirection or of `tee` need not exist.
+  const words = (defaultEnv["DEFAULT_COMMAND"] ?? "").replaceAll(/>\s*\S+|\btee\b[^\n;&|]*/g, "");
   const file = words
     .split(/[\s;&|()<='"`]+/)
     .map((word) => posix.normalize(word))

@@ -30,12 +30,14 @@ export interface Script {
 export function withChecks(command: string, given: Environment, isOwnVerdict: boolean): Script {
   const script = scriptOf(command, given);
   const item = script.includes(evalItem) ? (given["BLANKET_ITEM"] ?? "") : "";
-  const scripts = item === "" ? [script] : [script, item];
+  const evaluated = [...script.matchAll(evalOfVariable)].map(([, name = ""]) => given[name] ?? "");
+  const scripts = [script, ...evaluated];
   const traits = traitsOf(scripts, isOwnVerdict);
   const isNeeded = traits.isWatched || traits.hasJobs;
   if (!isNeeded || !scripts.every(isComplete)) return { command, variables: {} };
 
-  const prepare = (text: string) => (traits.isWatched ? withStops(text, traits.kills) : text);
+  const prepare = (text: string) =>
+    traits.isWatched ? withStops(text, killsJobs(script + item)) : text;
   const isInVariable = script !== command;
   const code = [
     `unset ${codeVariable}; blanket_tail=${quoteWord(tail)}`,
@@ -43,7 +45,7 @@ export function withChecks(command: string, given: Environment, isOwnVerdict: bo
     ...replacement("item", item, prepare(item)),
     shellCode(traits),
   ];
-  const body = isInVariable ? evalOf("script", "DEFAULT_COMMAND") : prepare(script) + tail;
+  const body = isInVariable ? evalScript : prepare(script) + tail;
   return {
     command: `${opening} ${body}\n\n{ blanket_end; } 3>&2 2>/dev/null`,
     variables: { [codeVariable]: code.join("\n") },
@@ -58,25 +60,23 @@ function replacement(setting: string, value: string, prepared: string): readonly
   return prepared === value ? [] : [`blanket_${setting}=${quoteWord(prepared)}`];
 }
 
-function evalOf(setting: string, variable: string): string {
-  return `eval "\${blanket_${setting}-$${variable}}\${blanket_tail-}"`;
-}
+const evalScript = 'eval "${blanket_script-$DEFAULT_COMMAND}${blanket_tail-}"';
 
+const evalOfVariable = /\beval "?\$\{?(\w+)\}?"?(?=[ \t]*(?:[;&|)\n]|$))/g;
 const readsStatus = /\$\{?\?|\bPIPESTATUS\b|\btrap\b[^\n]*\b(?:ERR|DEBUG|RETURN)\b/;
 const endsByExit = /(?:^|[;\n])\s*exit(?:[ \t]+[^\s;&|]+)?[;\s]*$/;
 const singleAmpersand = /(?<![&|<>;])&(?![&>])/;
 const subshellJob = /\)[^\n;()]*(?<![&|<>])&(?![&>])/;
 const substitution = /\$\((?!\()|[<>]\(|`/;
 const functionOrSource = /\(\s*\)|\b(?:function|source)\b|(?:^|[\s;&|({])\.\s/;
-const wordAfterPipe = /(?<!\|)\|(?!\|)&?[\s\\]*([^\s;&|()`]*)/g;
+const wordAfterPipe = /(?<!\|)\|(?!\|)&?[\s\\]*("[^"\s]*"|[^\s;&|()`"']*)/g;
 
 /** Text in quotes counts too, because it may be a substitution. */
 function traitsOf(scripts: readonly string[], isOwnVerdict: boolean): ScriptTraits {
   const calls = scripts.flatMap((script) => splitScript(script).calls);
   const texts = scripts.map((script) => script.replaceAll(/^[ \t]*#.*$/gm, "").trim());
   const text = texts.join("\n");
-  const hasCoprocess = /\bcoproc\b/.test(text);
-  const hasJobs = hasCoprocess || singleAmpersand.test(text);
+  const hasJobs = /\bcoproc\b/.test(text) || singleAmpersand.test(text);
   const isList = calls.slice(1).some(({ before }) => before !== "&&" && before !== "||");
   const mayHideFailure = isList || hasJobs || substitution.test(text);
   const judgesItself =
@@ -84,18 +84,47 @@ function traitsOf(scripts: readonly string[], isOwnVerdict: boolean): ScriptTrai
   return {
     isWatched: mayHideFailure && !isOwnVerdict && !judgesItself,
     hasJobs,
-    kills: hasCoprocess || (hasJobs && /\b(?:p?kill|killall)\b/.test(text)),
-    hasSubshellJobs:
-      subshellJob.test(text) ||
-      calls.some(({ before, after }) => after === "&" && (before === "&&" || before === "||")),
+    signals: hasJobs ? stopSignals(text) : [],
+    killsSubshells: killsJobs(text) && (subshellJob.test(text) || calls.some(isListJob)),
     exits: /\bexit\b/.test(text),
     hasCalls: functionOrSource.test(text),
     piped: [...text.matchAll(wordAfterPipe)].map(([, word = ""]) => word),
-    started: calls.flatMap(({ after, before, first }) =>
-      after === "&" && !isJoining(before) ? first : [],
-    ),
+    started: calls.filter(isSimpleJob).map(({ first }) => first),
     linesBefore: scripts[0]?.startsWith(typedComment) ? 1 : 0,
   };
+}
+
+function isListJob({ before, after }: PlacedCall): boolean {
+  return after === "&" && (before === "&&" || before === "||");
+}
+
+/** SIGKILL counts only if it is named, because the kernel sends it too. A coprocess just ends. */
+function stopSignals(text: string): readonly string[] {
+  if (!/\b(?:p?kill|killall|coproc)\b/.test(text)) return [];
+  return ["1", "2", "15", ...(/-9\b|KILL\b/.test(text) ? ["9"] : [])];
+}
+
+/** Whether `kill` may get another job than a simple command, as in `monitor & pid=$!`. */
+function killsJobs(text: string): boolean {
+  const { calls } = splitScript(text);
+  const pids = calls.flatMap(({ before, first }, at) => {
+    const name = /^(\w+)="?\$!"?$/.exec(first)?.[1];
+    return name ? { name, isSimple: before === "&" && isSimpleJob(calls[at - 1]) } : [];
+  });
+  const isMonitor = (word: string): boolean => {
+    const own = pids.filter(({ name }) => name === word.replaceAll(/["${}]/g, ""));
+    return own.length > 0 && own.every(({ isSimple }) => isSimple);
+  };
+  const isSafe = (word: string): boolean => /^(?:-\w+|[\d&]?>.*)$/.test(word) || isMonitor(word);
+  return [...text.matchAll(/\bkill\b([^\n;|']*)/g)].some(
+    ([, words = ""]) => !words.trim().split(/\s+/).every(isSafe),
+  );
+}
+
+function isSimpleJob(call: PlacedCall | undefined): boolean {
+  return (
+    call?.after === "&" && !isJoining(call.before) && !/^(?:\}|done|fi|esac)?$/.test(call.first)
+  );
 }
 
 function isJoining(operator: string | undefined): boolean {
@@ -113,7 +142,7 @@ function isComplete(script: string): boolean {
 /** Adds commands that do nothing, at the places where the DEBUG trap would otherwise not run. */
 function withStops(script: string, kills: boolean): string {
   const calls = splitScript(script).calls.filter((call) => !isInPattern(script, call));
-  const stops = calls.flatMap((call) => stopsOf(call, kills));
+  const stops = calls.flatMap((call) => stopsOf(script, call, kills));
   const parts = [0, ...stops.map(({ at }) => at)].map((from, n) =>
     script.slice(from, stops[n]?.at),
   );
@@ -122,7 +151,7 @@ function withStops(script: string, kills: boolean): string {
   return parts
     .map((part, n) => part + (places[n] === "word" ? (stops[n]?.text ?? "") : ""))
     .join("")
-    .replaceAll(evalItem, () => evalOf("item", "BLANKET_ITEM"));
+    .replaceAll(evalItem, () => 'eval "${blanket_item-$BLANKET_ITEM}"');
 }
 
 /** In `done|ok)` of a `case`, or in `[[ $x =~ (a & b) ]]`, the operators are part of a pattern. */
@@ -139,10 +168,17 @@ function isInPattern(script: string, { start, end }: PlacedCall): boolean {
 const doNothing = '{ : "$_"; } 2>/dev/null';
 const keepStatus = "(exit $?) 2>/dev/null";
 
-function stopsOf({ first, before, after, start, end }: PlacedCall, kills: boolean) {
+function stopsOf(script: string, call: PlacedCall, kills: boolean) {
+  const { first, before, after, start, end } = call;
   const isJob = after === "&";
   const isLoopInSubshell = first === "done" && (isJob || after === "|");
   const stops = [];
+  const evaluation = /\beval ("?)\$\{?\w+\}?\1(?=[ \t]*$)/.exec(script.slice(start, end));
+  // Bash forgets PIPESTATUS when `eval` returns. A space would extend the end of a here-document.
+  if (evaluation && call.program === "eval") {
+    const at = start + evaluation.index + evaluation[0].length;
+    stops.push({ at, text: `${evaluation[1] ? "" : " "}"\${blanket_tail-}"` });
+  }
   // Such a loop runs no EXIT trap.
   if (isLoopInSubshell) stops.push({ at: start, text: `${keepStatus} && ${doNothing}; ` });
   // Bash has no statuses for a pipeline in the background. With `&&`, a subshell runs it.

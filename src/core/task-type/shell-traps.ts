@@ -43,7 +43,7 @@ blanket_is() {
  */
 const pipelines = `
 blanket_pipeline() {
-  local at=$((blanket_count - 1)) parts=() part status
+  local at=$((blanket_count - 1)) parts=() part status reader
   [[ \${!#} == 0 ]] || return 0
   if [[ "$*" == "$blanket_statuses" ]]; then
     blanket_is "\${blanket_commands[at & 15]-}" "$blanket_piped" || return 0
@@ -58,13 +58,11 @@ blanket_pipeline() {
   for status; do
     ((at += 1))
     ((status != 0 && status != 141)) || continue
-    for part in "\${parts[@]:at}"; do
-      part=\${part#* }
-      [[ $part != grep\\ -* ]] || { part=\${part#grep }; part=grep\${part%% *}; }
-      case $part in
-      head | head\\ * | grep-*q* | grep-m*) ((status > 125 && status < 193)) || continue 2 ;;
-      esac
-    done
+    part=\${parts[at]-} reader=\${*:at+1:1}
+    part=\${part#* }
+    [[ $part != grep\\ -* ]] || { part=\${part#grep }; part=grep\${part%% *}; }
+    case $part in head | head\\ * | grep-*q* | grep-m*) reader=141 ;; esac
+    ((reader == 141 && (status < 126 || status > 192))) && continue
     ((at == 1 || \${#parts[@]} == $#)) || parts[at - 1]=\${parts[0]%% *}
     blanket_note "$status" "\${parts[at - 1]}"
   done
@@ -101,8 +99,7 @@ blanket_collect() {
   return 0
 }
 blanket_ended() {
-  (($1 == 0 || $1 == 141 || $1 > 128 && blanket_kills)) || [[ "$1 $2" == "127 0" ]] ||
-    blanket_note "$1" "$2"
+  [[ $1 == 0 || "$1 $2" == "127 0" ]] || blanket_is_stop "$1" || blanket_note "$1" "$2"
 }
 blanket_wait() {
   local blanket_status=0 blanket_pid=\${@:$#}
@@ -133,7 +130,7 @@ blanket_session() {
 }
 blanket_settle() {
   local pid tries=${limits.leftoverGraceMs / pauseMs} IFS=$' \\n' own
-  ((!blanket_kills)) && [[ ! $(trap -p EXIT) ]] || return 0
+  [[ $blanket_signals == "  " && ! $(trap -p EXIT) ]] || return 0
   for pid in $(jobs -rp); do
     [[ $(blanket_session "$pid") == "\${own:=$(blanket_session $$)}" ]] || continue
     while [[ " $(echo $(jobs -rp)) " == *" $pid "* ]]; do
@@ -183,19 +180,30 @@ blanket_exit() {
 
 /**
  * The DEBUG trap also runs before the ERR trap, so the failed command is the last but one. In bash
- * 4.4, the trap's own `((…))` replaces BASH_COMMAND.
+ * 4.4, the trap's own `((…))` replaces BASH_COMMAND. A status that is not in PIPESTATUS comes from
+ * `pipefail`, or from a redirection of a compound command.
  */
 const errors = `
+blanket_passed=
+blanket_pass() { local status=$?; blanket_passed=1; return "$status"; }
+blanket_is_stop() {
+  (($1 == 141)) || [[ $blanket_signals == *" $(($1 - 128)) "* ]]
+}
 blanket_error() {
   local command=$BASH_COMMAND
   ((\${#FUNCNAME[@]} == 1)) || return 0
-  ((BASH_SUBSHELL && ($1 == 141 || $1 > 128 && blanket_kills))) && return 0
+  ((BASH_SUBSHELL)) && blanket_is_stop "$1" && return 0
   local line=$(($2 - blanket_base))
   local failed=\${blanket_commands[(blanket_count - 2) & 15]-$line $command}
   case $command in '(('*) return 0 ;; '( exit $? )'*) ;; '('*) failed=$line ;; esac
   (($# == 4)) || blanket_is "$failed" "$blanket_piped" || failed=$line
+  if [[ $1 != "\${@:$#-1:1}" ]]; then
+    [[ $# != 4 && -o pipefail ]] && return 0
+    [[ $failed == "$line" ]] || failed="\${failed%% *} <"
+  elif [[ $blanket_passed && ! \${blanket_commands[*]-} ]]; then return 0
+  fi
   case \${failed#* } in
-  '(('* | let\\ * | read\\ *-*d\\ * | IFS=*\\ read\\ *-*d\\ * | return | blanket_pass* | 'eval "\${blanket_'*) ;;
+  '(('* | let\\ * | read\\ *-*d\\ * | IFS=*\\ read\\ *-*d\\ *) ;;
   wait | wait\\ *) [[ ! $blanket_waited ]] || blanket_ended "$1" "$blanket_waited" ;;
   source\\ * | .\\ *) [[ -f \${!#} ]] || blanket_note "$1" "$failed" ;;
   *) blanket_note "$1" "$failed" ;;
@@ -207,10 +215,10 @@ export interface ScriptTraits {
   /** Its failures count. Otherwise only its background jobs do. */
   readonly isWatched: boolean;
   readonly hasJobs: boolean;
-  /** It stops its own jobs, so their signals are no failures, and their pids must not change. */
-  readonly kills: boolean;
-  /** It may start a subshell with `&`. */
-  readonly hasSubshellJobs: boolean;
+  /** The numbers of the signals with which it may stop its own jobs. */
+  readonly signals: readonly string[];
+  /** It may kill a subshell by its pid, and expect the subshell's last command to die. */
+  readonly killsSubshells: boolean;
   readonly exits: boolean;
   /** It has functions, or sources a file. */
   readonly hasCalls: boolean;
@@ -226,7 +234,7 @@ export interface ScriptTraits {
  * DEBUG trap takes 50 µs for each command. Before 5.1, bash counts the lines of `-c` from 0.
  */
 export function shellCode(traits: ScriptTraits): string {
-  const { isWatched, hasJobs, kills, exits, hasCalls, piped, started, linesBefore } = traits;
+  const { isWatched, hasJobs, signals, exits, hasCalls, piped, started, linesBefore } = traits;
   const hasPipes = piped.length > 0;
   const hasSteps = hasPipes || hasJobs || exits || hasCalls;
   const always = [report, ending, ...(hasJobs ? [unfinishedJobs] : [])];
@@ -237,13 +245,13 @@ export function shellCode(traits: ScriptTraits): string {
     ...(hasSteps ? [steps] : []),
     `\nblanket_base=$((blanket_base - 1 + ${linesBefore}))`,
     // With traps, the last command of a subshell would not take over its pid.
-    ...(kills && traits.hasSubshellJobs ? [] : ["\nset -ET"]),
+    ...(traits.killsSubshells ? [] : ["\nset -ET"]),
     `\ntrap ${errorTrap} ERR`,
     // Inside a function, only an `exit` matters.
     ...(hasSteps ? [`\ntrap ${stepTrap(exits ? "" : '${FUNCNAME+":"} ')} DEBUG`] : []),
   ];
   const settings = [
-    `blanket_forks=${Number(hasJobs)} blanket_kills=${Number(kills)} blanket_pipes=${Number(hasPipes)}`,
+    `blanket_forks=${Number(hasJobs)} blanket_signals=${wordSet(signals)} blanket_pipes=${Number(hasPipes)}`,
     `blanket_piped=${wordSet(piped)} blanket_started=${wordSet(started)}`,
   ];
   // Indentation would only make each task's environment larger.

@@ -26,10 +26,15 @@ export function readFailure(report: string): ShellFailure | undefined {
   if (code === undefined) return undefined;
   const program = splitScript(command).calls[0]?.program;
   if (code === "jobs") return backgroundJobs(program === undefined ? [] : [program]);
-  const what =
-    line === "0" ? "a background job failed" : `${program ?? "a command"} failed on line ${line}`;
+  const what = describe(line, command, program);
   const text = `${what}; to allow that, write { COMMAND || true; }`;
   return { cause: "exit-code", text, exitCode: Number(code) };
+}
+
+/** For a failed redirection, bash knows only the command before it. */
+function describe(line: string, command: string, program = "a command"): string {
+  if (command === "<") return "the redirection of a loop or a block failed";
+  return line === "0" ? "a background job failed" : `${program} failed on line ${line}`;
 }
 
 export function backgroundJobs(names: readonly string[]): Reason {

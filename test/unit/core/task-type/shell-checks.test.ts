@@ -66,6 +66,10 @@ const cases = [
   ["false; finish() { exit 0; }; finish"],
   ["false; (exit 0); echo b", "false failed on line 1"],
   ["# $? is not read\nfalse\necho b", "false failed on line 2"],
+  ["while read x; do :; done < missing; echo b", "the redirection of a loop or a block failed"],
+  ["echo a | cat; let x=1; { echo a; } > no/file; echo b", "the redirection"],
+  [`command="${crash} | cat"; eval $command; echo b`, "sh failed on line 1"],
+  [`command='cat <<E\na\nE'; eval "$command"; eval "cat <<E\nb\nE"`],
   // Subshells.
   ["{ false; echo a; } 2>&1 | tee log", "false failed on line 1"],
   [`(cd .; ${crash} | cat); echo b`, "sh failed on line 1"],
@@ -86,6 +90,9 @@ const cases = [
   [`for i in 1 2; do ${talker} | cat | head -1; done`],
   [`${talker} | grep -qw 5 && echo found`],
   [`${talker} | head -1; false | tee log`, "false failed on line 1"],
+  [`${crash} | grep loss | head -3; echo b`, "sh failed on line 1"],
+  ["set -o pipefail; yes | head -1; echo b"],
+  [`set -o pipefail; ${crash} | cat; echo b`, "sh failed on line 1"],
   ["no_such | head -1", "no_such failed on line 1"],
   // A status that is a value.
   ["i=0; ((i++)); let j=0; IFS= read -r -d '' text <<< a; echo $i $text"],
@@ -96,7 +103,7 @@ const cases = [
   [`(${crash} | tee log) & wait`, "sh failed on line 1"],
   [`${crash} & (sleep 0.1) & sleep 0.3; wait`, "sh failed on line 1"],
   ["(exit 3) & wait", "a background job failed"],
-  [`echo a | ${crash} & wait; pkill -0 -x none || true`, "a background job failed"],
+  [`echo a | ${crash} & wait; kill %2 2>/dev/null || true`, "a background job failed"],
   [`${crash} &\npid=$!\nwait $pid\necho b`, "sh failed on line 1"],
   [`${crash} & a=$!; true & wait $a $!`, "sh failed on line 1"],
   [`${crash} & sleep 0.3`, "sh failed on line 1"],
@@ -106,6 +113,12 @@ const cases = [
   ["sleep 60 & pid=$!; sleep 0.2; kill $pid; wait $pid 2>/dev/null; echo b"],
   ["(cd / && sleep 60) & sleep 0.1; kill $!; wait 2>/dev/null"],
   ["cd / && sleep 60 & sleep 0.1; kill $!; wait 2>/dev/null"],
+  [
+    `sleep 60 & monitor=$!; ${crash} | tee log & wait $!; kill "$monitor" 2>/dev/null`,
+    "sh failed on line 1",
+  ],
+  ["sleep 60 & monitor=$!; sh -c 'exit 139' & wait $!; kill $monitor", "sh failed on line 1"],
+  ["sleep 60 | cat & sleep 0.2; kill %1; wait; echo b"],
   ["sleep 60 & { false; echo a; } | cat; kill %1", "false failed on line 1"],
   ["while sleep 60 | cat; do :; done & sleep 0.2; kill $!; wait; echo b"],
   ["trap 'kill $pid' EXIT; sleep 60 & pid=$!; sleep 0.2"],
@@ -191,6 +204,11 @@ describe.concurrent("the checks", () => {
       "sh failed on line 1",
     );
     expect((await runItem("false; echo $?")).outcome.kind).toBe("success");
+  });
+
+  test("see the last pipeline of a variable that is evaluated", async ({ expect }) => {
+    const { outcome } = await runChecked('eval "$JOB"', { JOB: `${crash} | cat` });
+    expect(outcome.reason).toContain("sh failed on line 1");
   });
 
   test("report a failure after the script has deleted its directory's files", async ({
