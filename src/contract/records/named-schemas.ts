@@ -87,6 +87,8 @@ const schedule = Type.Object({
   outbox: Type.Optional(outbox),
   lastRuns: listOf(taskId),
   firedAt: Type.Optional(milliseconds),
+  retryingUntil: Type.Optional(milliseconds),
+  retriedRuns: Type.Optional(listOf(taskId)),
   fault: Type.Optional(Type.Object({ cause: Type.Enum(["refused", "missed"]), reason: text })),
   notify: taskSpec.properties.notify,
   gap: Type.Optional(Type.Object(range)),

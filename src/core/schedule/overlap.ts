@@ -1,4 +1,4 @@
-// How long a run on a lost node holds up its schedule.
+// How long a retry, or a run on a lost node, holds up its schedule.
 // @see docs/schedules-reference.md#a-run-on-a-lost-node
 
 import { shortIdDigits, type TaskId } from "../ids.ts";
@@ -8,6 +8,21 @@ import { isPack } from "../spec/kinds.ts";
 import { boundedTimeout } from "../spec/timeout-max.ts";
 import { longestStopMs } from "../stop/grace.ts";
 import type { TaskType } from "../task-type/task-type.ts";
+import type { Schedule } from "./schedule.ts";
+
+/** Longer than it takes to store a retry, and too short for a tick to be missed. */
+export const retryingMsMax = 30_000;
+
+/** A time far ahead comes from a wrong clock, and must not stop the schedule. */
+export function isRetrying({ retryingUntil = 0 }: Schedule, now: number): boolean {
+  return now < retryingUntil && retryingUntil <= now + 2 * retryingMsMax;
+}
+
+/** A new run is decided only after the retries have ended, so its schedule forgets them. */
+export function withoutRetries(schedule: Schedule): Schedule {
+  const { retryingUntil: _until, retriedRuns: _runs, ...rest } = schedule;
+  return rest;
+}
 
 /** Short enough that a nightly job misses no night. */
 const untimedMsMin = 12 * 3_600_000;

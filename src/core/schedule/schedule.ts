@@ -104,6 +104,10 @@ export interface Schedule extends Person {
   /** The runs of the latest outbox, and when they were decided. */
   readonly lastRuns: readonly TaskId[];
   readonly firedAt?: number;
+  /** A node is starting the retry of a run. No other run is decided before this time. */
+  readonly retryingUntil?: number;
+  /** The retries that were started since the latest outbox. */
+  readonly retriedRuns?: readonly TaskId[];
   /** What was wrong with those runs: they could not be submitted, or some nodes got none. */
   readonly fault?: { readonly cause: "refused" | "missed"; readonly reason: string };
   /** The rule that those runs had. It stands in for that of a task type that has gone. */

@@ -48,6 +48,7 @@ import {
   type RemoveOnFullDiskDeps,
 } from "../recovery/remove-on-full-disk.ts";
 import type { Lookup } from "../replication/lookup.ts";
+import { type ManualRunDeps, retryInTurn } from "../schedules/manual-run.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { retriedUnderTimeoutMax } from "../submission/timeout-max.ts";
@@ -64,6 +65,7 @@ interface TaskApiDeps
   extends
     RemoveOnFullDiskDeps,
     RetryGroupDeps,
+    ManualRunDeps,
     StepViewsDeps,
     PoolViewDeps,
     AnswerDeps,
@@ -263,7 +265,10 @@ async function retry(
     throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
   const edit = await sealSecrets(deps, spec.type, given, options.isDryRun);
   if (isResumable(found)) {
-    const { record, steps } = await retryGroup(deps, found, { ...options, edit, by: submittedBy });
+    const asked = { ...options, edit, by: submittedBy };
+    const { record, steps } = await retryGroup(deps, found, asked, (start) =>
+      retryInTurn(deps, found, start),
+    );
     return { ...presenter.show(record), steps };
   }
   assertClusterSupports(deps, spec);
@@ -277,10 +282,11 @@ async function retry(
   const checked = await withPathsChecked(deps, found, limited, from);
   const { spec: copy, steps } = await withKeptWork(deps, found, checked, from);
   if (options.isDryRun) return { ...presenter.show(found), steps };
-  async function resubmit(original: TaskRecord) {
-    return { ...presenter.show((await submitter.retry(original, copy, isFresh)).record), steps };
-  }
-  return isFinished ? resubmit(found) : taskActions.replace(found.id, resubmit, revisions);
+  const resubmit = (original: TaskRecord) => submitter.retry(original, copy, isFresh);
+  const { record } = await retryInTurn(deps, found, () =>
+    isFinished ? resubmit(found) : taskActions.replace(found.id, resubmit, revisions),
+  );
+  return { ...presenter.show(record), steps };
 }
 
 /** A copy would run beside the schedule's own next run. */

@@ -61,31 +61,43 @@ export function isResumable({ decided, forced, imported }: TaskRecord): boolean 
 
 /**
  * Reopens an ended group, which then runs what did not succeed and what has changed.
+ * `inTurn` gets the part that stores the planned retry, and may refuse it.
  * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED, NODE_SYNCING, and the errors of `revisedSpec`
  */
 export async function retryGroup(
   deps: RetryGroupDeps,
   group: TaskRecord,
   options: RetryOptions,
+  inTurn: (start: () => Promise<Retried>) => Promise<Retried>,
 ): Promise<Retried> {
-  const { replica, members } = deps;
-  const { id, decided } = group;
+  const { members } = deps;
+  const { decided } = group;
   assertRetryable(deps, group);
   if (isStranded(members, group) && !options.isDryRun)
-    return retryGroup(deps, await takenOver(deps, group), options);
+    return retryGroup(deps, await takenOver(deps, group), options, inTurn);
   const { spec, steps, isPlain } = await planRetry(deps, group, options);
   if (ownState(group) === "SUCCESS" && !steps.some(({ action }) => action === "run")) {
     const advice = repeatAdvice(await deps.plans.of(decided.spec), decided.spec);
     throw refused(group, `succeeded, so it has nothing to retry; ${advice}`);
   }
   if (options.isDryRun) return { record: group, steps };
+  return inTurn(async () => ({ record: await reopen(deps, group, spec, isPlain), steps }));
+}
+
+async function reopen(
+  deps: RetryGroupDeps,
+  group: TaskRecord,
+  spec: TaskSpec,
+  isPlain: boolean,
+): Promise<TaskRecord> {
+  const { id, decided } = group;
   const next = reopened(group);
   const added = spec.files.filter((file) => !decided.spec.files.some((old) => sameData(old, file)));
   const isStored =
     (await replicateBlobs(deps, votersOf(next), added)) &&
     (await storeOnQuorum(deps, [next], votersOf(next)));
   if (isStored && ((await storePlan(deps, next, spec)) || isPlain))
-    return { record: (await replica.fetch(id)) ?? next, steps };
+    return (await deps.replica.fetch(id)) ?? next;
   assertSendable(next, { isProposed: true });
   throw new BlanketError(
     "TASK_UNDECIDED",

@@ -5,6 +5,7 @@ import { withMissedNotice } from "../../core/notify/notices.ts";
 import { hasTags } from "../../core/placement/eligible.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { isStopping } from "../../core/register/value.ts";
+import { isRetrying, withoutRetries } from "../../core/schedule/overlap.ts";
 import { pinnedNode, runId } from "../../core/schedule/runs.ts";
 import type { Outbox, Schedule } from "../../core/schedule/schedule.ts";
 import {
@@ -112,9 +113,10 @@ async function advance(deps: AdvancerDeps, current: Current, ableSince: number):
   const { record, name, schedule } = current;
   // The next change replaces the outbox, so its runs must exist first.
   if (!(await delivery.deliver(record))) return false;
-  const knowsRuns = await runHistory.fetchMissing(schedule.lastRuns);
-  if (!knowsRuns && schedule.definition.overlap !== "allow") return false;
+  const knowsRuns = await runHistory.fetchLatest(schedule);
   const now = scheduleClock.now(name);
+  const mayOverlap = schedule.definition.overlap === "allow";
+  if (!mayOverlap && (!knowsRuns || isRetrying(schedule, now))) return false;
   const unfinished = runHistory.unfinished(name);
   cancelReplaced(deps, schedule, unfinished);
   const tidy = tidied(deps, current);
@@ -124,13 +126,15 @@ async function advance(deps: AdvancerDeps, current: Current, ableSince: number):
   if (next === schedule) return true;
   // A timer may fire early. Bookkeeping alone is not worth a change just before a tick.
   if (next === tidy && nextTickInMs(deps, current) < tidyAfterMs / 2) return true;
+  const startsRuns = next.outbox !== undefined && !isAlways(next.definition);
+  if (startsRuns && !mayOverlap && !(await clearWay(deps, name, unfinished))) return false;
   // A quorum of clocks must agree that `now` has come, for a skip as well as for a run.
   const result = await namedRecords.propose(record, "schedule", next, now);
   if (result.kind !== "decided") return false;
   // If the change was refused and the record is no newer, trying again at once would spin.
   if (!result.applied) return result.record.decided.value.rev > record.decided.value.rev;
   cancelReplaced(deps, next, unfinished);
-  if (next.outbox !== undefined && !isAlways(next.definition)) cancelOutwaited(deps, name);
+  if (startsRuns) cancelOutwaited(deps, name);
   return delivery.deliver(result.record);
 }
 
@@ -240,7 +244,7 @@ async function withRuns(
   const fault = faultOf(deps, schedule, outbox);
   const recorded =
     fault?.cause === "missed" ? withAbsence(schedule, fired, fault.reason) : schedule;
-  const { fault: _fault, notify: _notify, ...rest } = recorded;
+  const { fault: _fault, notify: _notify, ...rest } = withoutRetries(recorded);
   // A stored default would pass for the rule of the type.
   const notify = sameData(outbox.spec.notify, defaultRule(deps)) ? undefined : outbox.spec.notify;
   const latest = { outbox, lastRuns, firedAt: placement.now };
@@ -266,20 +270,37 @@ function cancelReplaced(
   for (const { id, decided } of runs) {
     // The replacement can arrive here before the revision of the schedule that started it.
     if ((decided.spec.schedule?.at ?? 0) >= tick) continue;
-    if (!isStopping(decided.value)) cancelRun(deps, id);
+    if (!isStopping(decided.value)) void cancelRun(deps, id);
   }
 }
 
 type CancelDeps = Pick<AdvancerDeps, "ports" | "taskActions" | "runHistory">;
 
+/**
+ * Cancels the runs that would start beside a new one when their nodes return. Returns false if one
+ * is left, or if a run counts that was not among the `known` ones, because its node is back.
+ */
+export async function clearWay(
+  deps: CancelDeps,
+  name: string,
+  known: readonly TaskRecord[],
+  counts: (run: TaskRecord) => boolean = () => true,
+): Promise<boolean> {
+  const { runHistory } = deps;
+  const stranded = () => runHistory.stranded(name).filter(counts);
+  await Promise.all(stranded().map(({ id }) => cancelRun(deps, id)));
+  const isKnown = (run: TaskRecord) => known.some(({ id }) => id === run.id);
+  return stranded().length === 0 && runHistory.unfinished(name).filter(counts).every(isKnown);
+}
+
 /** Otherwise such a run would go on with its steps and retries beside a later one. */
-export function cancelOutwaited(deps: CancelDeps, name: string): void {
-  for (const { id } of deps.runHistory.outwaited(name)) cancelRun(deps, id);
+export function cancelOutwaited(deps: CancelDeps, name: string, except?: TaskId): void {
+  for (const { id } of deps.runHistory.outwaited(name)) if (id !== except) void cancelRun(deps, id);
 }
 
 /** A cancel that fails, for lack of a quorum, is repeated at a later tick. */
-function cancelRun({ ports, taskActions }: CancelDeps, id: TaskId): void {
-  taskActions.cancel(id).catch((error: unknown) =>
+async function cancelRun({ ports, taskActions }: CancelDeps, id: TaskId): Promise<void> {
+  await taskActions.cancel(id).catch((error: unknown) =>
     ports.log.debug("could not cancel a run to replace it", {
       task: id,
       reason: errorMessage(error),

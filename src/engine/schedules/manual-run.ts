@@ -1,25 +1,32 @@
-// `schedule run`: a run that a person starts, even if the schedule is paused.
+// The runs that a person starts, even if the schedule is paused: `schedule run`, and `retry`.
 
 import type { Rights } from "../../core/access/owner.ts";
-import { BlanketError } from "../../core/errors.ts";
-import { shortIdDigits } from "../../core/ids.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { narrowed, withPerson } from "../../core/rights/rights.ts";
-import { lostRunAdvice, whyHeldUp } from "../../core/schedule/overlap.ts";
-import { runId, runRecords, runSpec, templateHash } from "../../core/schedule/runs.ts";
+import {
+  isRetrying,
+  lostRunAdvice,
+  retryingMsMax,
+  whyHeldUp,
+  withoutRetries,
+} from "../../core/schedule/overlap.ts";
+import { pinnedNode, runId, runRecords, runSpec, templateHash } from "../../core/schedule/runs.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
-import { isAlways } from "../../core/spec/schedule-definition.ts";
+import { isAlways, type ScheduleDefinition } from "../../core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { underRights } from "../access/task-rights.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { scheduledSpec } from "../submission/checked-spec.ts";
 import { assertQueueNotFull, type Submitter } from "../submission/submit.ts";
 import { underTimeoutMax } from "../submission/timeout-max.ts";
-import { type AdvancerDeps, cancelOutwaited } from "./advance.ts";
+import { type AdvancerDeps, cancelOutwaited, clearWay } from "./advance.ts";
 import { withDefaultRule } from "./alerts.ts";
 import { deliverOutbox } from "./deliver.ts";
 import { taskToSubmit } from "./imported-runs.ts";
+import { skipsPerNode } from "./overlap.ts";
 import type { RunPlannerDeps } from "./plan-runs.ts";
 
 export interface ManualRunDeps extends AdvancerDeps, RunPlannerDeps {
@@ -86,32 +93,101 @@ async function decideRuns(deps: ManualRunDeps, run: ManualRun): Promise<readonly
   const { after } = await namedRecords.update("schedule", name, async (before) => {
     const record = await deliverOutbox(deps, name);
     if (before === undefined || record === undefined) return before;
-    if (!(await runHistory.fetchMissing(before.lastRuns))) {
-      const message = `this node could not find out whether the last run of ${name} has ended; try again.`;
-      throw new BlanketError("NODE_AWAY", message, { name });
-    }
-    assertIdle(deps, name);
+    await requireIdle(deps, name, before);
     const outbox = await runPlanner.planManual(record, spec, scheduledAt, nodes);
     const lastRuns = outbox.runs.map((each) => runId(ports.hash, outbox, each));
-    return { ...before, outbox, lastRuns };
+    return { ...withoutRetries(before), outbox, lastRuns };
   });
   if (after?.outbox === undefined)
     throw new BlanketError("SCHEDULE_UNKNOWN", `the schedule ${name} was deleted.`, { name });
   cancelOutwaited(deps, name);
   await deliverOutbox(deps, name);
-  await runHistory.fetchMissing(after.lastRuns);
+  await runHistory.fetchLatest(after);
   const first = runRecords(ports.hash, name, after.outbox);
   return Promise.all(first.map(async (record) => (await replica.fetch(record.id)) ?? record));
 }
 
-function assertIdle({ runHistory }: ManualRunDeps, name: string): void {
-  const [run] = runHistory.unfinished(name);
-  if (run === undefined) return;
-  const [lost] = runHistory.lost(name);
+/**
+ * Calls `start`, which stores the retry of `run`, while its schedule can decide no other run.
+ * @throws TRANSITION_ILLEGAL if the retry would overlap, NODE_AWAY, TASK_UNDECIDED
+ */
+export async function retryInTurn<T extends { readonly record: TaskRecord }>(
+  deps: ManualRunDeps,
+  run: TaskRecord,
+  start: () => Promise<T>,
+): Promise<T> {
+  const name = run.decided.spec.schedule?.name;
+  const definition = name === undefined ? name : deps.named.get("schedule", name)?.definition;
+  if (name === undefined || definition === undefined || definition.overlap === "allow")
+    return start();
+  const { after } = await deps.namedRecords.update("schedule", name, async (before) => {
+    await deliverOutbox(deps, name);
+    if (before === undefined) return before;
+    await requireIdle(deps, name, before, (other) => isRival(definition, run, other));
+    return { ...before, retryingUntil: deps.scheduleClock.now(name) + retryingMsMax };
+  });
+  cancelOutwaited(deps, name, run.id);
+  // After an error, the retry of a group may still run under the group's id.
+  let { id } = run;
+  try {
+    const started = await start();
+    id = started.record.id;
+    return started;
+  } finally {
+    await endTurn(deps, name, after?.retryingUntil, id);
+  }
+}
+
+/** The runs of one tick on several nodes are meant to run together. */
+function isRival(definition: ScheduleDefinition, run: TaskRecord, other: TaskRecord): boolean {
+  if (other.id === run.id) return false;
+  const own = run.decided.spec;
+  const its = other.decided.spec;
+  if (pinnedNode(own.tags) === pinnedNode(its.tags)) return true;
+  return own.schedule?.at !== its.schedule?.at && !skipsPerNode(definition);
+}
+
+/** If the voters cannot decide this, the turn ends by its time limit. */
+async function endTurn(deps: AdvancerDeps, name: string, until: number | undefined, id: TaskId) {
+  const isUnended = (run: TaskId) => deps.replica.live(run) !== undefined;
+  await deps.namedRecords
+    .update("schedule", name, (before) => {
+      if (before === undefined) return before;
+      const retriedRuns = [...new Set(before.retriedRuns?.filter(isUnended)).add(id)];
+      const isOwnTurn = before.retryingUntil === until;
+      return { ...(isOwnTurn ? withoutRetries(before) : before), retriedRuns };
+    })
+    .catch(undefinedIf("TASK_UNDECIDED"));
+}
+
+/** Refuses a new run while one that `counts` has not ended. */
+async function requireIdle(
+  deps: AdvancerDeps,
+  name: string,
+  schedule: Schedule,
+  counts: (run: TaskRecord) => boolean = () => true,
+): Promise<void> {
+  const { runHistory, scheduleClock } = deps;
+  if (isRetrying(schedule, scheduleClock.now(name))) {
+    const message = `${name} must not overlap, and the retry of one of its runs is starting; try again when that has ended.`;
+    throw new BlanketError("TRANSITION_ILLEGAL", message, { name });
+  }
+  if (await runHistory.fetchLatest(schedule)) {
+    const unfinished = runHistory.unfinished(name);
+    const run = unfinished.find(counts);
+    if (run !== undefined) throw overlapError(deps, name, run);
+    if (await clearWay(deps, name, unfinished, counts)) return;
+  }
+  const message = `this node could not find out whether the last run of ${name} has ended; try again.`;
+  throw new BlanketError("NODE_AWAY", message, { name });
+}
+
+function overlapError({ runHistory }: AdvancerDeps, name: string, run: TaskRecord): BlanketError {
+  const lost = runHistory.lost(name).find((each) => each.id === run.id);
   const id = run.id.slice(0, shortIdDigits);
   const why = lost
     ? `${whyHeldUp(lost)}. ${lostRunAdvice(lost).join(" ")}`
     : `its run ${id} has not ended; use \`blanket wait ${id}\` or \`blanket cancel ${id}\` first, or set --overlap allow.`;
-  const details = { name, run: (lost ?? run).id };
-  throw new BlanketError("TRANSITION_ILLEGAL", `${name} must not overlap, and ${why}`, details);
+  const details = { name, run: run.id };
+  return new BlanketError("TRANSITION_ILLEGAL", `${name} must not overlap, and ${why}`, details);
 }

@@ -3,9 +3,10 @@
 import { openQuestions } from "../../core/group/approval.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { isStopping } from "../../core/register/value.ts";
 import { type LostRun, mayRunUntil } from "../../core/schedule/overlap.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
-import type { ScheduleDefinition } from "../../core/spec/schedule-definition.ts";
+import { hasTicks, type ScheduleDefinition } from "../../core/spec/schedule-definition.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { typeOfTask } from "../execution/wall-time.ts";
 import type { Members } from "../membership/members.ts";
@@ -72,6 +73,16 @@ export function asLostRun(
     return { id: run.id, node: members.nameOf(owner), awayMs, until };
   }
   return undefined;
+}
+
+/** A run that waits for a lost node. It counts for nothing, and can still be cancelled. */
+export function isStranded(deps: OverlapDeps, schedule: string, run: TaskRecord): boolean {
+  const definition = deps.named.get("schedule", schedule)?.definition;
+  if (definition === undefined || definition.overlap === "allow" || !hasTicks(definition))
+    return false;
+  if (isApart(deps, schedule, run) || isStopping(run.decided.value)) return false;
+  const hasQuorum = deps.members.whyUndecided(votersOf(run)) === undefined;
+  return hasQuorum && isPinnedToLostNode(deps, run) && countsUntil(deps, schedule, run) === 0;
 }
 
 function attemptUntil(deps: OverlapDeps, name: string, task: TaskRecord, owner: NodeId): number {

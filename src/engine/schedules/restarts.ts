@@ -53,7 +53,8 @@ export async function afterRestarts(
   const { runHistory, runPlanner } = deps;
   const { paused, instances: before = [] } = schedule;
   if (paused) return schedule;
-  await runHistory.fetchMissing(before.flatMap(({ run }) => (run ? idOf(deps, run) : [])));
+  const lastRuns = before.flatMap(({ run }) => (run ? idOf(deps, run) : []));
+  await runHistory.fetchLatest({ lastRuns });
   const current = withEnds(before, now, (run) => lastedMs(deps, run));
   const only = await runPlanner.eligibleNodes(schedule);
   const taken = [

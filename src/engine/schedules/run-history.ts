@@ -2,11 +2,12 @@ import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { newestFirst } from "../../core/schedule/kept-runs.ts";
 import type { LostRun } from "../../core/schedule/overlap.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import type { Row } from "../replica/rows/row.ts";
 import type { Merger } from "../replication/merge-records.ts";
-import { asLostRun, countsUntil, type OverlapDeps } from "./overlap.ts";
+import { asLostRun, countsUntil, isStranded, type OverlapDeps } from "./overlap.ts";
 
 interface RunHistoryDeps extends OverlapDeps {
   readonly merger: Merger;
@@ -22,15 +23,18 @@ export interface RunHistory {
   lost(schedule: string): readonly LostRun[];
   /** The runs on lost nodes that the overlap policy has stopped waiting for. */
   outwaited(schedule: string): readonly LostRun[];
+  /** The runs that do not count because they wait for a lost node. They would start on its return. */
+  stranded(schedule: string): readonly TaskRecord[];
   /** The runs that are or may become active, even if their nodes or their voters are lost. */
   unended(schedule: string): readonly TaskRecord[];
   /** When the latest successful tick ended, in Unix milliseconds; 0 if there is none. */
   lastSuccessAt(schedule: string): number;
   /**
-   * Asks the other nodes for those of the runs that this node lacks. Returns false if one is still
-   * missing and a live node has not answered, so that it may be running rather than deleted.
+   * Asks the other nodes for those of the latest runs that this node lacks, and for the retries,
+   * since a group keeps its id. Returns false if one is still missing and a live node has not
+   * answered, so that it may be running rather than deleted.
    */
-  fetchMissing(ids: readonly TaskId[]): Promise<boolean>;
+  fetchLatest(schedule: Pick<Schedule, "lastRuns" | "retriedRuns">): Promise<boolean>;
 }
 
 export function createRunHistory(deps: RunHistoryDeps): RunHistory {
@@ -55,16 +59,17 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
       unended(schedule).filter((run) => isAhead(schedule, countsUntil(deps, schedule, run))),
     lost: (schedule) => onLostNodes(schedule).filter(({ until }) => isAhead(schedule, until)),
     outwaited: (schedule) => onLostNodes(schedule).filter(({ until }) => !isAhead(schedule, until)),
+    stranded: (schedule) => unended(schedule).filter((run) => isStranded(deps, schedule, run)),
     unended,
     lastSuccessAt: (schedule) => lastSuccessAt(deps, schedule),
-    async fetchMissing(ids) {
-      const missing = ids.filter(isMissing);
-      if (missing.length === 0) return true;
+    async fetchLatest({ lastRuns, retriedRuns = [] }) {
+      const wanted = [...lastRuns.filter(isMissing), ...retriedRuns];
+      if (wanted.length === 0) return true;
       const answers = await Promise.all(
-        members.others().map((node) => fetchRecords(members.rpc, node, missing)),
+        members.others().map((node) => fetchRecords(members.rpc, node, wanted)),
       );
       await merger.merge(answers.flatMap(({ records }) => records));
-      return answers.every(({ isWhole }) => isWhole) || !missing.some(isMissing);
+      return answers.every(({ isWhole }) => isWhole) || !wanted.some(isMissing);
     },
   };
 }

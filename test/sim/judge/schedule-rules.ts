@@ -57,6 +57,8 @@ export function createScheduleBook(
   const decidedIn = new Map<TaskId, number>();
   const replacingIn = new Map<TaskId, number>();
   const failed = new Set<TaskId>();
+  /** A schedule cancels such a run if it waits for a lost node. */
+  const pinned = new Set<TaskId>();
   const runOfTick = new Map<string, TaskId>();
 
   function doubledTick(record: TaskRecord, schedule: Schedule): string | undefined {
@@ -67,6 +69,7 @@ export function createScheduleBook(
       const id = runId(sha256, outbox!, run);
       runs.set(id, record.id);
       if (outbox?.failure !== undefined) failed.add(id);
+      if (run.node !== undefined) pinned.add(id);
       decidedIn.set(id, Math.min(rev, decidedIn.get(id) ?? rev));
       if (isAlways(schedule.definition) || outbox?.spec.isManualRun) continue;
       // A schedule that is deleted and created again is another schedule.
@@ -116,7 +119,7 @@ export function createScheduleBook(
     mayBeReplaced(run) {
       const schedule = runs.get(run);
       if (schedule === undefined || isForgotten(schedule) || overlaps.isOutwaited(run)) return true;
-      return (replacingIn.get(schedule) ?? -1) >= (decidedIn.get(run) ?? 0);
+      return pinned.has(run) || (replacingIn.get(schedule) ?? -1) >= (decidedIn.get(run) ?? 0);
     },
     stored(record) {
       const { named } = record.decided.spec;
@@ -132,7 +135,8 @@ export function createScheduleBook(
         (schedule &&
           (doubledTick(record, schedule) ??
             secondRun(record, schedule) ??
-            overlaps.decided(record, schedule)));
+            overlaps.decided(record, schedule) ??
+            overlaps.retried(record, schedule)));
       if (isForgotten(record.id)) return undefined;
       return fault && `revision ${rev} of the schedule ${named.name}: ${fault}`;
     },
@@ -145,7 +149,20 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
   const outboxes = new Map<string, Map<TaskId, { rev: number; outbox: Outbox }>>();
   const seen = new Set<TaskId>();
   const outwaited = new Set<TaskId>();
+  const turns = new Set<string>();
   return {
+    /** A retry takes its turn only if no run is going. Runs on several nodes may go together. */
+    retried({ id, decided }: TaskRecord, { retryingUntil, createdAt }: Schedule) {
+      const turn = `${id} ${retryingUntil}`;
+      if (retryingUntil === undefined || turns.has(turn)) return undefined;
+      turns.add(turn);
+      for (const [other, { rev, outbox }] of outboxes.get(`${id} ${createdAt}`) ?? []) {
+        if (rev >= decided.value.rev || outbox.runs.some(({ node }) => node)) continue;
+        if (retryingUntil - outbox.createdAt >= typeDefaults.timeoutMs) outwaited.add(other);
+        else if (isGoing(other)) return `a retry was allowed while ${other} ran (I58)`;
+      }
+      return undefined;
+    },
     isOutwaited: (run: TaskId) => outwaited.has(run),
     decided({ id, decided }: TaskRecord, { definition, outbox, createdAt }: Schedule) {
       const [run] = outbox?.runs ?? [];

@@ -47,7 +47,22 @@ export const scheduleBugs: Bugs = {
     what: "a manual run ignores the overlap policy (F107)",
     story: "run-on-lost-node",
     changes: [
-      { file: "src/engine/schedules/manual-run.ts", text: "assertIdle(deps, name);", fault: "" },
+      {
+        file: "src/engine/schedules/manual-run.ts",
+        text: "await requireIdle(deps, name, before);",
+        fault: "",
+      },
+    ],
+  },
+  "retry-overlaps": {
+    what: "the retry of a run ignores the overlap policy (F107)",
+    story: "retry-beside-run",
+    changes: [
+      {
+        file: "src/engine/schedules/manual-run.ts",
+        text: "isRival(definition, run, other)",
+        fault: "false",
+      },
     ],
   },
   "alarm-once": {

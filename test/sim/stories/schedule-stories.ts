@@ -8,7 +8,7 @@ import { disputedZone } from "../host/sim-calendar.ts";
 import { Finding } from "../judge/finding.ts";
 import { silenceFault } from "../judge/schedule-rules.ts";
 import type { Scene } from "../scene.ts";
-import { definitionOf } from "../users/schedules.ts";
+import { retryEndedRun, definitionOf } from "../users/schedules.ts";
 import { begin, type Story } from "./story.ts";
 
 const name = "job";
@@ -196,7 +196,28 @@ const runOnLostNode: Story = {
   },
 };
 
+/** A user retries an old run while the next one is going. */
+const retryBesideRun: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { chance } = scene.world;
+    const machines = await begin(scene);
+    const definition = definitionOf("a", { when: "@every 10s", runMs: 8_000 });
+    await set(scene, chance.pick(machines), definition);
+    await scene.pass(25_000);
+    for (let tries = 0; tries < 5; tries += 1) {
+      chance
+        .pick(machines)
+        .ask((control) => retryEndedRun(control, name))
+        .catch(undefinedIf("TRANSITION_ILLEGAL"));
+      await scene.pass(3_000);
+    }
+    await removeAndRest(scene, chance.pick(machines));
+  },
+};
+
 export const scheduleStories = {
+  "retry-beside-run": retryBesideRun,
   "run-on-lost-node": runOnLostNode,
   "always-on-lost-node": alwaysOnLostNode,
   "stopped-twice": stoppedTwice,

@@ -17,7 +17,7 @@ import type { Client } from "./client.ts";
 
 /** Users who manage schedules through any node. */
 export interface ScheduleUsers {
-  /** One of them creates, edits, pauses, resumes, backfills or deletes a schedule. */
+  /** One of them creates, edits, pauses, resumes, backfills or deletes a schedule, or retries a run. */
   act(): void;
   /** Deletes each schedule that has caught up. Returns what is still to wait for. */
   finish(): string | undefined;
@@ -50,6 +50,15 @@ interface Conduct {
   readonly type?: string;
 }
 
+/** Does nothing if the node knows no run that has succeeded. */
+export async function retryEndedRun(control: Control, schedule: string): Promise<void> {
+  const [run] = await control.list(
+    { schedule, states: ["SUCCESS"] },
+    { limit: 1, offset: 0, newestFirst: true },
+  );
+  if (run !== undefined) await control.retry(run.id, "user");
+}
+
 export function createScheduleUsers(world: World, client: Client): ScheduleUsers {
   const { chance, machines, trace } = world;
   const names = allNames.filter((name) => name !== "kept" || world.hasAlways);
@@ -72,7 +81,8 @@ export function createScheduleUsers(world: World, client: Client): ScheduleUsers
       const definition = anyDefinition(world, name, by);
       ask("set", name, (control) => control.setSchedule(name, { definition }, by));
     } else if (draw < 0.55) ask("pause", name, setPaused(true));
-    else if (draw < 0.8) ask("resume", name, setPaused(false));
+    else if (draw < 0.72) ask("resume", name, setPaused(false));
+    else if (draw < 0.8) ask("retry", name, (control) => retryEndedRun(control, name));
     else if (draw < 0.85) ask("delete", name, (control) => control.removeSchedule(name));
     else if (name !== "zoned") {
       const range = { from: nowOf(world) - chance.below(20_000), to: Infinity, again: false };

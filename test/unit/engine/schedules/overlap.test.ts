@@ -175,3 +175,73 @@ test("of manual runs that are asked for at once through all nodes, one starts", 
   await schedule({ when: "@yearly", overlap: "allow" });
   expect(await runNow()).toHaveLength(1);
 });
+
+test.each([
+  ["a task", {}],
+  ["a workflow", flow],
+])("the retry of %s is refused while another run is going", async (_case, more) => {
+  const { script, apply, schedule, runNow, ended, at, pass, runs } = await start();
+  await apply("flow", '[steps.job]\ncommand = "job"');
+  await schedule({ when: "@yearly" }, more);
+  script.job = { exits: [1] };
+  const [old] = await runNow();
+  await ended(old);
+  script.job = { runMs: minute };
+  const [next] = await runNow();
+  const retry = () => at((control) => control.retry(old.id, "test"));
+  await expect(retry()).rejects.toMatchObject({ ...refused, details: { run: next.id } });
+  await ended(next);
+  const { id } = await retry();
+  await expect(runNow()).rejects.toMatchObject({ ...refused, details: { run: id } });
+  await pass(2 * minute);
+  expect(runs).toHaveLength(3);
+  expect(await runNow()).toHaveLength(1);
+});
+
+test("of retries and manual runs that are asked for at once, one starts", async () => {
+  const { script, schedule, machines, pass, runs, runNow, ended } = await start();
+  await schedule({ when: "@yearly" });
+  const [old] = await runNow();
+  await ended(old);
+  script.job = { runMs: minute };
+  const answers = Promise.allSettled([
+    ...trio.map((name) => machines[name].ask((control) => control.retry(old.id, "test"))),
+    ...trio.map((name) => machines[name].ask((control) => control.runSchedule("job", "test"))),
+  ]);
+  await pass(20 * second);
+  const errors = (await answers).flatMap((answer) => answer.reason ?? []);
+  expect(errors).toMatchObject(Array.from({ length: 5 }, () => refused));
+  expect(runs).toHaveLength(2);
+});
+
+test("the runs of one tick on several nodes can be retried together", async () => {
+  const { script, schedule, at, pass, runs, runNow } = await start();
+  await schedule({ when: "@yearly", nodes: 2 });
+  const olds = await runNow();
+  await pass(10 * second);
+  script.job = { runMs: minute };
+  for (const { id } of olds) await at((control) => control.retry(id, "test"));
+  await pass(10 * second);
+  expect(runs).toHaveLength(4);
+});
+
+test.each([
+  [3, "skip"],
+  ["all", "queue"],
+])("with nodes = %s and %s, a node that returns starts no old run", async (nodes, overlap) => {
+  const cluster = await start();
+  const { script, schedule, machines, pass, runs, runNow, at } = cluster;
+  const away = trio.at(-1);
+  await schedule({ when: "@yearly", nodes, overlap });
+  machines[away].killDaemon();
+  const stranded = (await runNow()).find(({ tags }) => tags.includes(`node:${away}`));
+  await pass(minute);
+  script.job = { runMs: 5 * minute };
+  await schedule({ when: "@every 10s", nodes, overlap });
+  await pass(minute);
+  await cluster.start(away);
+  await pass(minute);
+  expect(runs.map(({ node }) => node)).not.toContain(away);
+  expect(runs).toHaveLength(4);
+  expect(await at((control) => control.find(stranded.id))).toMatchObject({ state: "STOPPED" });
+});
