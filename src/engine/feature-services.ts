@@ -10,6 +10,7 @@ import { createGroupDriver } from "./groups/driver.ts";
 import { createGangBarrier, createGangCleanupHook } from "./groups/gang-barrier.ts";
 import { createGangWatch } from "./groups/gang-watch.ts";
 import { createNoteFilesHook } from "./groups/note-files.ts";
+import { createSourceReader } from "./groups/packs/source.ts";
 import { createPackHook } from "./groups/packs/start-hook.ts";
 import { createSpanSaver } from "./hours/saved-spans.ts";
 import { createIncludeFetcher } from "./named/fetch-includes.ts";
@@ -51,10 +52,11 @@ function createGroupServices(cluster: ClusterServices) {
   const groupAdvancer = lifecycle.add(createGroupAdvancer(services));
   const groupDriver = lifecycle.add(createGroupDriver({ ...services, groupAdvancer }));
   lifecycle.add(createGangWatch({ ...services, groupDriver }));
-  services.startHooks.add(createNoteFilesHook(services));
+  const readSource = createSourceReader(services);
+  services.startHooks.add(createNoteFilesHook(services, readSource));
   services.startHooks.add(createGangBarrier(services));
   services.startHooks.add(createGangCleanupHook(services));
-  services.startHooks.add(createPackHook(services));
+  services.startHooks.add(createPackHook(services, readSource));
   return { ...services, groupDriver };
 }
 

@@ -23,8 +23,9 @@ function changeText({ kind, name }: InputChange): string {
   return kind === "variable" ? `$${name}` : `the ${kind} ${name}`;
 }
 
+/** The only step of an array has no name. */
 function namesOf(steps: readonly StepRetryView[]): string {
-  return listOf(steps.map(({ name }) => name));
+  return listOf(steps.map(({ name }) => name || "members that had succeeded"));
 }
 
 function listOf(names: readonly string[]): string {

@@ -5,7 +5,7 @@
  * @module-tag smoke
  */
 import { execFile, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
@@ -108,6 +108,46 @@ describe("a retry in a directory", { timeout: 120_000 }, () => {
       true,
       true,
     ]);
+  });
+
+  test.each([
+    ["plain", "run --here -d --array 1-3 --name plain --wait -- sh train.sh {}"],
+    ["packed", "run --here -d --array 1-3 --pack 2 --name packed --wait -- sh train.sh {}"],
+    ["runs", "submit ./f.toml --here -d --array 1-3 --name runs --wait"],
+  ])("repeats the successes of the array %s after an edit", async (name, words) => {
+    const run = project(name, {
+      "f.toml": 'steps.a.command = "sh train.sh $BLANKET_ITEM"\nsteps.b.command = "echo >>b"',
+      "train.sh": "test $1 != 3",
+    });
+    await run(words);
+    expect((await run(`retry ${name} --dry-run`)).out).toContain("1 of 3 members");
+    write(name, { "train.sh": "touch new$1" });
+    const { out, err, code } = await run(`retry ${name} --wait`);
+    expect(out + err).toContain("Changed for members that had succeeded: the file train.sh\n");
+    expect(out + err).toContain("3 of 3 members");
+    expect(code).toBe(0);
+    for (const item of [1, 2, 3]) expect(existsSync(at(`${name}/new${item}`))).toBe(true);
+    if (name === "runs") expect(readFileSync(at("runs/b"), "utf8")).toHaveLength(3);
+  });
+
+  test.each([
+    ["lines", "run --here -d --each list --name lines --wait -- cat {}", "2 of 101 members"],
+    ["packs", "run --here -d --each list --pack 90 --name packs --wait -- cat {}", "101 of 101"],
+    ["step", "submit ./f.toml -f list --here -d --name step --wait", "run (changed)  a"],
+  ])("compares the files that the items of %s name", async (name, words, plan) => {
+    const names = Array.from({ length: 100 }, (_, index) => `in ${index}.txt`);
+    const run = project(name, {
+      ...Object.fromEntries(names.map((file) => [file, "old"])),
+      list: [...names, "absent"].join("\n"),
+      "f.toml": `steps.a = { command = 'cat "$BLANKET_ITEM"', each.file = "list", pack = 90 }`,
+    });
+    await run(words);
+    const before = await run(`retry ${name} --dry-run`);
+    expect(before.out + before.err).toContain("1 of 101 members");
+    write(name, { "in 7.txt": "edited" });
+    const { out, err } = await run(`retry ${name} --dry-run`);
+    expect(out + err).toContain(": the file in 7.txt\n");
+    expect(out + err).toContain(plan);
   });
 
   test("compares what uses names, for each member, and inside a nested run", async () => {

@@ -112,9 +112,9 @@ const headings = {
   drop: "drop",
 } as const;
 
-/** The steps of a workflow run, with one line for each thing that the retry does with them. */
+/** One line for each thing that the retry does with the steps of a run, and what has changed. */
 export function planLines(task: Retried, from: readonly string[] = []): readonly string[] {
-  if (task.group?.kind !== "workflow") return [];
+  if (task.group?.kind !== "workflow") return changeLines(task.steps);
   const steps = task.steps.map((step) => withPaths(step, from));
   const rows = Object.entries(headings)
     .map(([key, heading]) => ({

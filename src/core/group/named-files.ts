@@ -1,4 +1,4 @@
-// The files in a step's `cwd` that its text names, so that a retry can tell whether they changed.
+// The files in a member's `cwd` that its text names, so that a retry can tell whether they changed.
 // @see docs/workflows-reference.md#steps-with-a-cwd
 
 import type { NamedFiles, Stamps } from "../record/record.ts";
@@ -8,6 +8,8 @@ import type { Environment } from "../task-type/environment.ts";
 export const unknownStamp = "?";
 
 const variable = /\{\{\s*\.(\w+)[^{}]{0,20}\}\}|\$\{(\w+)(?::?-([^{}]{0,200}))?\}|\$(\w+)/g;
+/** The type of `blanket run` has its command in a variable. */
+const evaluated = /\beval "\$(\w+)"/g;
 const word = /[^\s;|&()<>=,:"'`]+/g;
 const quotedWithSpace = /"([^"\n]*)"|'([^'\n]*)'/g;
 const written = /(?:>\|?|\btee(?: -\w+)*\s|\s(?:-o|--out[\w-]*)[\s=])\s*["']?([^\s;|&()<>"'`]+)/g;
@@ -25,13 +27,14 @@ function captured(text: string, pattern: RegExp): readonly string[] {
  * that name no file. Those that it clearly writes are left out.
  */
 export function pathsIn(command: string, variables: Environment, cwd: string): readonly string[] {
-  const text = command.replaceAll(
-    variable,
-    (all, ...[first, second, fallback, third]: (string | undefined)[]) => {
-      const name = first ?? second ?? third ?? "";
-      return Object.hasOwn(variables, name) ? (variables[name] ?? "") : (fallback ?? all);
-    },
-  );
+  const valueOf = (name = "") => (Object.hasOwn(variables, name) ? variables[name] : undefined);
+  const text = command
+    .replaceAll(evaluated, (all, name: string) => valueOf(name) ?? all)
+    .replaceAll(
+      variable,
+      (all, ...[first, second, fallback, third]: (string | undefined)[]) =>
+        valueOf(first ?? second ?? third) ?? fallback ?? all,
+    );
   const words = [
     ...(text.match(word) ?? []),
     ...captured(text, quotedWithSpace),

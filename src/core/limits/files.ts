@@ -97,6 +97,8 @@ export const fileLimits = {
   logBytesMaxMin: 4 * 1024 * 1024,
   /** The files in a step's `cwd` that its record notes. A step with more is always repeated. */
   namedFilesMax: 64,
+  /** A pack notes more files while their stamps fit into this much JSON, as 64 long paths do. */
+  packStampsCharactersMax: 15_000,
   /** The words of a step's command that are looked up as files, which delays its start. */
   namedPathsMax: 5_000,
   /** The files below one directory or glob whose times are read before a step starts. */

@@ -85,3 +85,10 @@ export const failureCodes: readonly string[] = [
   itemCodes.timedOut,
   itemCodes.lost,
 ];
+
+/** The places in a pack of the items that it is to run. */
+export function dueOffsets({ items }: Pack): readonly number[] {
+  return decodeCodes(items)
+    .split("")
+    .flatMap((code, offset) => (code === itemCodes.due ? offset : []));
+}

@@ -1,20 +1,24 @@
-// Notes the files that a step names in its `cwd` when it starts, for a later retry of its run.
+// Notes the files that a member names in its `cwd` when it starts, for a later retry of its group.
 
 import { runsAs } from "../../core/access/person.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import { stepVariables } from "../../core/group/member-records.ts";
+import { memberEnvironment, placeIn, stepVariables } from "../../core/group/member-records.ts";
 import { pathsIn, unknownStamp } from "../../core/group/named-files.ts";
 import type { PlanStep } from "../../core/group/plan.ts";
 import { filesAt, fixedStart } from "../../core/group/uses.ts";
 import { limits } from "../../core/limits.ts";
 import type { Stamps } from "../../core/record/record.ts";
+import { isPack } from "../../core/spec/kinds.ts";
+import { dueOffsets } from "../../core/spec/pack.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
 import { filled, placeholdersIn } from "../../core/task-type/step-controls.ts";
 import { existsFor } from "../execution/person.ts";
 import type { Prepared, StartHook, StartingAttempt } from "../execution/start-hooks.ts";
 import { readIndex } from "../files/run-files.ts";
 import { isTemporary, lagging } from "./availability.ts";
 import type { InputsDeps } from "./inputs.ts";
+import type { ReadSource } from "./packs/source.ts";
 import { filesOfRun } from "./used-files.ts";
 
 /** An entry of `uses`, and the step and the run that have it. */
@@ -24,12 +28,14 @@ interface Used {
   readonly run: TaskSpec;
 }
 
-/** A step that starts without a note is repeated by every retry. */
-export function createNoteFilesHook(deps: InputsDeps): StartHook {
+/** A member that starts without a note is repeated by every retry. */
+export function createNoteFilesHook(deps: InputsDeps, sourceOf: ReadSource): StartHook {
   return (starting) => {
-    const { cwd, typeVersion } = starting.task.working.decided.spec;
-    if (cwd === undefined || typeVersion === undefined) return undefined;
-    return noteFiles(deps, starting, cwd).catch((error: unknown) => {
+    const { cwd, typeVersion, member } = starting.task.working.decided.spec;
+    // The retry of a gang that is no step keeps none of its members.
+    const mayBeKept = typeVersion !== undefined || (member && member.gang === undefined);
+    if (cwd === undefined || !mayBeKept) return undefined;
+    return noteFiles(deps, sourceOf, starting, cwd).catch((error: unknown) => {
       if (!(error instanceof BlanketError)) throw error;
       // The store is reloaded after a failed write, and recovery then releases the attempt.
       if (error.code === "STORE_UNAVAILABLE") return { kind: "abandoned" };
@@ -42,27 +48,56 @@ export function createNoteFilesHook(deps: InputsDeps): StartHook {
 
 async function noteFiles(
   deps: InputsDeps,
+  sourceOf: ReadSource,
   starting: StartingAttempt,
   cwd: string,
 ): Promise<Prepared> {
   const { task, attempt, plan, request } = starting;
   const { spec } = task.working.decided;
-  const entries = await usedBy(deps, spec, request.environment);
+  const isStep = spec.typeVersion !== undefined;
+  const entries = isStep ? await usedBy(deps, spec, request.environment) : [];
   const used = [...new Set(entries.map(({ path }) => path))];
-  const named = pathsIn(plan.type.command.source, request.environment, cwd);
+  const named = (await itemVariables(sourceOf, spec)).flatMap((own) =>
+    pathsIn(plan.type.command.source, { ...request.environment, ...own }, cwd),
+  );
   const paths = [...new Set([...used, ...named])];
-  // A pack lacks the variables of its items.
   const isUnknown = used.some((path) => placeholdersIn(path).length > 0);
   if (isUnknown || paths.length > limits.namedPathsMax) return { kind: "ready" };
   const found = await deps.ports.files.stampFiles(cwd, paths, used);
-  if (found === undefined) return { kind: "ready" };
-  if (Object.keys(found).length > limits.namedFilesMax) return { kind: "ready" };
+  if (found === undefined || !fitsRecord(spec, found)) return { kind: "ready" };
   const stamps = await seenByPerson(deps, spec, cwd, found);
   for (const entry of entries)
     if (!Object.hasOwn(stamps, entry.path)) await assertUploaded(deps, spec, entry, cwd);
   if (starting.signal().aborted) return { kind: "unstarted" };
   await deps.replica.commit(task, { ...task.working, namedFiles: { attempt, stamps, used } });
   return { kind: "ready" };
+}
+
+/** The variables of each item of a pack. Any other task has all of its own already. */
+async function itemVariables(
+  sourceOf: ReadSource,
+  spec: TaskSpec,
+): Promise<readonly Environment[]> {
+  const { member, inherited } = spec;
+  const pack = member?.pack;
+  if (member === undefined || pack === undefined) return [{}];
+  const { group, step, items } = await sourceOf(member);
+  return dueOffsets(pack).map((offset) => {
+    const place = placeIn(items, pack.position + offset);
+    const run = group.decided.spec;
+    return Object.assign(
+      {},
+      stepVariables(run, step, inherited, place),
+      memberEnvironment(run, step, inherited, place),
+    );
+  });
+}
+
+/** A pack may name a file for each item, unless each must be looked up as another user. */
+function fitsRecord(spec: TaskSpec, found: Stamps): boolean {
+  if (Object.keys(found).length <= limits.namedFilesMax) return true;
+  if (!isPack(spec) || runsAs(spec) !== undefined) return false;
+  return JSON.stringify(found).length <= limits.packStampsCharactersMax;
 }
 
 /** The `uses` of the task's step, and of the steps that run its gang or its workflow. */

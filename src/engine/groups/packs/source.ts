@@ -28,6 +28,30 @@ export async function sourceIn(
   return { group, number, step, items };
 }
 
+/** The source of a pack that is starting. */
+export type ReadSource = (member: Membership) => Promise<Source>;
+
+/** A file of items is parsed once for all packs that start within this time. */
+const sourceKeptMs = 30_000;
+
+export function createSourceReader(deps: InputsDeps): ReadSource {
+  const sources = new Map<string, Source>();
+  return async (member) => {
+    const key = `${member.group}/${member.round}/${member.step}`;
+    const source = sources.get(key) ?? (await readSource(deps, member));
+    if (!sources.has(key)) deps.ports.clock.after(sourceKeptMs, () => sources.delete(key));
+    sources.set(key, source);
+    return source;
+  };
+}
+
+async function readSource(deps: InputsDeps, member: Membership): Promise<Source> {
+  const group = await deps.replica.fetch(member.group);
+  if (group?.decided.spec.progress?.round !== member.round)
+    throw lagging(`round ${member.round} of ${member.group}`);
+  return sourceIn(deps, group, member);
+}
+
 const { kept, succeeded, failed, timedOut, cancelled, lost } = itemCodes;
 const startedCodes: readonly string[] = [succeeded, failed, timedOut, cancelled, lost];
 

@@ -8,8 +8,7 @@ import {
   shieldPrefix,
 } from "../../../core/pack/report.ts";
 import { secretNamesOf } from "../../../core/spec/file-reference.ts";
-import { decodeCodes, itemCodes, type Pack } from "../../../core/spec/pack.ts";
-import type { Membership } from "../../../core/spec/progress.ts";
+import { dueOffsets, type Pack } from "../../../core/spec/pack.ts";
 import type { TaskSpec } from "../../../core/spec/spec.ts";
 import { boundedTimeout } from "../../../core/spec/timeout-max.ts";
 import { maskDerived, maskValue } from "../../../core/task-type/mask.ts";
@@ -18,25 +17,14 @@ import { errorMessage } from "../../base/session.ts";
 import { type AttemptPlanDeps, fillDirectory } from "../../execution/attempt-plan.ts";
 import { planCommand, type ReadyPlan } from "../../execution/run-plan.ts";
 import type { Prepared, StartHook, StartingAttempt } from "../../execution/start-hooks.ts";
-import { isTemporary, lagging } from "../availability.ts";
+import { isTemporary } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
-import { type Source, sourceIn } from "./source.ts";
+import type { ReadSource, Source } from "./source.ts";
 
 type Deps = InputsDeps & AttemptPlanDeps;
 
-/** A file of items is parsed once for all packs that start within this time. */
-const sourceKeptMs = 30_000;
-
 /** Makes the directory of a pack, with the commands of its items, and has the runner start. */
-export function createPackHook(deps: Deps): StartHook {
-  const sources = new Map<string, Source>();
-  async function sourceOf(member: Membership): Promise<Source> {
-    const key = `${member.group}/${member.round}/${member.step}`;
-    const source = sources.get(key) ?? (await readSource(deps, member));
-    if (!sources.has(key)) deps.ports.clock.after(sourceKeptMs, () => sources.delete(key));
-    sources.set(key, source);
-    return source;
-  }
+export function createPackHook(deps: Deps, sourceOf: ReadSource): StartHook {
   return (starting) => {
     const { member } = starting.task.working.decided.spec;
     const pack = member?.pack;
@@ -52,13 +40,6 @@ export function createPackHook(deps: Deps): StartHook {
   };
 }
 
-async function readSource(deps: Deps, member: Membership): Promise<Source> {
-  const group = await deps.replica.fetch(member.group);
-  if (group?.decided.spec.progress?.round !== member.round)
-    throw lagging(`round ${member.round} of ${member.group}`);
-  return sourceIn(deps, group, member);
-}
-
 async function prepare(
   deps: Deps,
   { task, plan }: StartingAttempt,
@@ -67,10 +48,9 @@ async function prepare(
 ): Promise<Prepared> {
   const { spec } = task.working.decided;
   const { argv, masked = [], timeoutMs, killGraceMs } = plan.request;
-  const items = decodeCodes(pack.items)
-    .split("")
-    .flatMap((code, offset) => (code === itemCodes.due ? offset : []))
-    .map((offset) => planItem(deps, { plan, spec, source }, pack, offset));
+  const items = dueOffsets(pack).map((offset) =>
+    planItem(deps, { plan, spec, source }, pack, offset),
+  );
   const { outputs = [], optionalOutputs = [], retry } = source.step.spec;
   const { failuresMax = items.length } = pack;
   const rules = { timeoutMs, killGraceMs, retry, failuresMax, outputs, optionalOutputs };

@@ -6,13 +6,14 @@ import type { NodeId } from "../../../core/ids.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import type { Stamps, TaskRecord } from "../../../core/record/record.ts";
 import { isGroup } from "../../../core/spec/kinds.ts";
+import { decodeCodes, itemCodes } from "../../../core/spec/pack.ts";
 import { outcomeCause } from "../../../core/task/cause-of.ts";
 import { finalOutcome } from "../../../core/task/late-outcome.ts";
 import type { Row } from "../../replica/rows/row.ts";
 import { lagging } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
 import { indexOf, type StepOf, successesOf } from "../member-rows.ts";
-import { allPacks } from "../packs/rows.ts";
+import { allPacks, type PackRow } from "../packs/rows.ts";
 
 export interface FileChanges {
   /** They make the whole step run again. */
@@ -34,9 +35,10 @@ export function createDirectoryChanges(deps: InputsDeps): FindDirectoryChanges {
     const { spec, pack, items } = of.step;
     if (spec.cwd === undefined && spec.workflow === undefined) return { shared: [], members: [] };
     const tally = of.group.decided.spec.progress?.tallies[of.number];
-    const packs =
-      pack && tally?.succeeded ? allPacks(replica, of, "ended").map(({ row }) => row) : [];
-    const rows = pack ? packs : successesOf(replica, of).rows;
+    const packs = pack && tally?.succeeded ? allPacks(replica, of, "ended") : [];
+    const rows = pack
+      ? packs.filter(hasSuccess).map(({ row }) => row)
+      : successesOf(replica, of).rows;
     const members: (readonly [number, readonly InputChange[]])[] = [];
     await mapConcurrent(rows, concurrentMax, async (row) => {
       const changes = await ofMember(row);
@@ -78,6 +80,10 @@ export function createDirectoryChanges(deps: InputsDeps): FindDirectoryChanges {
   }
 
   return ofStep;
+}
+
+function hasSuccess({ items }: PackRow): boolean {
+  return decodeCodes(items).includes(itemCodes.succeeded);
 }
 
 function observedIn(record: TaskRecord): Observed | undefined {

@@ -58,8 +58,9 @@ export async function inputChanges(
   isForced: boolean,
 ): Promise<ReadonlyMap<number, InputChanges>> {
   const found = new Map<number, InputChanges>();
-  if (rounds.spec.array !== undefined) return found;
-  const files = await changedFiles(deps, rounds);
+  // `stepChanges` compares the uploads and variables of an array as a whole.
+  const isArray = rounds.spec.array !== undefined;
+  const files = isArray ? [] : await changedFiles(deps, rounds);
   const directoryChanges = createDirectoryChanges(deps);
   const numbers = new Map(rounds.lastPlan.map(({ name }, number) => [name, number]));
   for (const [number, step] of rounds.plan.entries()) {
@@ -71,29 +72,50 @@ export async function inputChanges(
       if (!(error instanceof BlanketError) || (isTemporary(error) && !isForced)) throw error;
       return { shared: [unknown], members: [] };
     };
-    const used = await usedChanges(deps, pair).catch(unreadable);
     const inCwd = await directoryChanges({ group: rounds.last, number: was, step: before }).catch(
       unreadable,
     );
-    const shared = [...used.shared, ...inCwd.shared];
-    const members = [...used.members, ...inCwd.members];
-    const whole = [...shared, ...declaredChanges(pair, files)];
-    const own = members.flatMap(([, changes]) => changes);
-    const all =
-      whole.length > 0
-        ? whole
-        : [...own, ...itemChanges(pair, files), ...nestedChanges(pair, files)];
-    const changes = [...new Map(all.map((one) => [`${one.kind} ${one.name}`, one])).values()];
-    found.set(number, {
-      isChanged: shared.length > 0,
-      members: [...new Set(members.map(([index]) => index))].toSorted((a, b) => a - b),
-      reasons: {
-        changes: changes.slice(0, limits.namedChangesMax),
-        isPrecaution: inCwd.shared.length === 0 && isPrecaution(deps, pair, whole),
-      },
-    });
+    if (isArray) found.set(number, summary(inCwd, [...inCwd.shared, ...ofMembers(inCwd)]));
+    else {
+      const used = await usedChanges(deps, pair).catch(unreadable);
+      found.set(number, ofStep(deps, pair, { files, used, inCwd }));
+    }
   }
   return found;
+}
+
+function ofStep(
+  deps: InputsDeps,
+  pair: Pair,
+  { files, used, inCwd }: { files: readonly string[]; used: FileChanges; inCwd: FileChanges },
+): InputChanges {
+  const both = {
+    shared: [...used.shared, ...inCwd.shared],
+    members: [...used.members, ...inCwd.members],
+  };
+  const whole = [...both.shared, ...declaredChanges(pair, files)];
+  const all =
+    whole.length > 0
+      ? whole
+      : [...ofMembers(both), ...itemChanges(pair, files), ...nestedChanges(pair, files)];
+  return summary(both, all, inCwd.shared.length === 0 && isPrecaution(deps, pair, whole));
+}
+
+function ofMembers({ members }: FileChanges): readonly InputChange[] {
+  return members.flatMap(([, changes]) => changes);
+}
+
+function summary(
+  { shared, members }: FileChanges,
+  reasons: readonly InputChange[],
+  isGuess = false,
+): InputChanges {
+  const changes = [...new Map(reasons.map((one) => [`${one.kind} ${one.name}`, one])).values()];
+  return {
+    isChanged: shared.length > 0,
+    members: [...new Set(members.map(([index]) => index))].toSorted((a, b) => a - b),
+    reasons: { changes: changes.slice(0, limits.namedChangesMax), isPrecaution: isGuess },
+  };
 }
 
 /** Adds the members whose own files have changed to those that run again. */
