@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { headerDoubt, listDoubt, usesOf } from "../../core/group/item-doubts.ts";
+import { describeDoubt, doubtedHeading, listDoubt, usesOf } from "../../core/group/item-doubts.ts";
 import type { Heading, ItemTable } from "../../core/group/item-table.ts";
 import type { Items } from "../../core/group/items.ts";
 import { inputRulesOf } from "../../core/rights/restriction.ts";
@@ -71,7 +71,8 @@ export async function checkFormat(
   }
   // A dry run of `run` needs no node, and its command is in the environment.
   const document = type === "bash_task" ? {} : (typeDocument ?? (await client.taskType(type)));
-  const doubt = headerDoubt(table, name, usesOf(document, environment));
-  if (doubt === undefined) return;
+  const heading = doubtedHeading(table, usesOf(document, environment));
+  if (heading === undefined) return;
+  const doubt = describeDoubt(heading, name);
   throw usage(harmless(`${doubt}; ${asLines}, or --each-format table if it is the header.`));
 }

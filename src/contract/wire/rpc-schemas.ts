@@ -50,6 +50,7 @@ const submission = Type.Object({
 const checkContext = Type.Object({
   deferred: Type.Optional(texts),
   step: Type.Optional(text),
+  isScheduled: Type.Optional(Type.Boolean()),
   isSealed: Type.Optional(Type.Boolean()),
   secrets: Type.Optional(texts),
   runsAs: Type.Optional(text),

@@ -2,7 +2,8 @@
 
 import { isTable } from "../input/is-table.ts";
 import { isJsonArray } from "./item-file.ts";
-import type { ItemTable } from "./item-table.ts";
+import { type Heading, type ItemTable, variableNameOf } from "./item-table.ts";
+import { invalidArray } from "./item-text.ts";
 import type { Items } from "./items.ts";
 
 /** Enough lines to tell a table from a list. */
@@ -33,27 +34,34 @@ function hasHeader([header = "", ...rows]: readonly string[]): boolean {
 }
 
 /**
- * Why the first row of a table may be an item, which would never run. It is a header for certain
- * if `uses`, the task's commands and declared variables, names one of its columns.
+ * The heading that stands for a first row which may be an item, and would never run. The row is a
+ * header only if one of its columns is among the `used` names.
  */
-export function headerDoubt(table: ItemTable, fileName: string, uses: string): string | undefined {
-  const { headings } = table;
-  if (headings.some(({ name, cell }) => isNamed(name, uses) || uses.includes(`{${cell}}`)))
-    return undefined;
-  const first = table.count > 0 ? table.at(0).variables : undefined;
-  const value = headings.find(({ name, cell }) => {
-    const shape = shapeOf(cell);
-    return headings.length === 1 || (shape && shape === shapeOf(first?.[name] ?? cell));
-  });
-  if (value === undefined) return undefined;
-  const shown = JSON.stringify(value.cell.slice(0, cellCharactersMax));
-  return `the first row of ${fileName} is its header and would not run, but ${shown} may be an item, because the command does not use $${value.name}`;
+export function doubtedHeading(
+  { headings }: Pick<ItemTable, "headings">,
+  used: readonly string[],
+): Heading | undefined {
+  return headings.some(({ name }) => used.includes(name)) ? undefined : headings[0];
 }
 
-/** The texts of a type's file and of a task's variables that may name a column. */
-export function usesOf(document: unknown, variables: object = {}): string {
+export function describeDoubt({ cell }: Heading, fileName: string): string {
+  const shown = JSON.stringify(cell.slice(0, cellCharactersMax));
+  return `the first row of ${fileName} is its header and would not run, but ${shown} may be an item, because the command uses no column by name`;
+}
+
+/** For callers that have no option for the format. @throws FIELD_INVALID */
+export function assertHasHeader(items: Items, fileName: string, used: readonly string[]): void {
+  const heading = "headings" in items ? doubtedHeading(items as ItemTable, used) : undefined;
+  if (heading === undefined) return;
+  throw invalidArray(
+    `${describeDoubt(heading, fileName)}; if it is the header, add the comment "# $${heading.name}" to the command, or declare that variable. If each line is an item, name the file .txt.`,
+  );
+}
+
+/** The names in a type's file and in a task's variables that may be those of columns. */
+export function usesOf(document: unknown, variables: object = {}): readonly string[] {
   const { command, cleanup, environment, steps } = isTable(document) ? document : {};
-  return stringsIn([command, cleanup, environment, steps, variables]).join("\n");
+  return namesIn(stringsIn([command, cleanup, environment, steps, variables]).join("\n"));
 }
 
 function stringsIn(value: unknown): readonly string[] {
@@ -62,17 +70,12 @@ function stringsIn(value: unknown): readonly string[] {
 }
 
 /** As in `$name`, `{name}`, `{{.name}}`, `environ["name"]`, or alone on a line. */
-function isNamed(name: string, uses: string): boolean {
-  const reference = String.raw`(?:[$\{]|\{\{ *\.|env\.)${name}\b`;
-  return new RegExp(String.raw`${reference}|["']${name}\\?["']|^${name}$`, "m").test(uses);
-}
+const naming = /(?<=[${]|\{\{ {0,9}\.|env\.)\w+|(?<=["'])\w+(?=\\?["'])|^\w+$/gm;
+/** As in `{First Name}`. */
+const cellInBraces = /(?<=\{)[^{}\n]{1,100}(?=\})/g;
 
-/** The kind of value that a cell has, or undefined for plain text. */
-function shapeOf(cell: string): string | undefined {
-  if (/^-?[\d.]+$/.test(cell)) return "number";
-  if (/^\S*\/\S+$/.test(cell)) return "path";
-  return (
-    /\.[a-z]\w{0,4}$/i.exec(cell)?.[0] ??
-    (/\d/.test(cell) ? cell.replaceAll(/\d+/g, "0") : undefined)
-  );
+/** The variables that a text may name. */
+export function namesIn(text: string): readonly string[] {
+  const cells = text.match(cellInBraces) ?? [];
+  return [...new Set([...(text.match(naming) ?? []), ...cells.map(variableNameOf)])];
 }

@@ -38,6 +38,8 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly includes?: readonly FileReference[];
   /** Set in an array whose text does not name `BLANKET_INDEX`. Its members can change places. */
   readonly ignoresIndex?: true;
+  /** If its items are a table, the first row must have one of these names. */
+  readonly headerNames?: readonly string[];
   /** Oldest first. They belong to one run, so they are added when the plan is read. */
   readonly renumberings?: readonly Renumbering[];
 }

@@ -56,6 +56,8 @@ export interface CheckContext {
   readonly deferred?: readonly string[];
   /** Checks it against this inline step of its type. */
   readonly step?: string;
+  /** It is the task of a schedule. */
+  readonly isScheduled?: boolean;
   /** It will get a sealed environment. */
   readonly isSealed?: boolean;
   /** The names of the secrets that it will get from its run. */

@@ -3,6 +3,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { withCode } from "../../core/group/advance.ts";
 import { withApproval } from "../../core/group/approval.ts";
 import { failedSteps } from "../../core/group/counts.ts";
+import { assertHasHeader } from "../../core/group/item-doubts.ts";
 import type { Items } from "../../core/group/items.ts";
 import type { Earlier } from "../../core/group/launch.ts";
 import { stepVariables, wiredVariables } from "../../core/group/member-records.ts";
@@ -16,7 +17,7 @@ import { type Needs, needsOf } from "../../core/spec/needs.ts";
 import { type Progress, stepCodes } from "../../core/spec/progress.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { maskDerived } from "../../core/task-type/mask.ts";
-import { filledWhole, meetsCondition } from "../../core/task-type/step-controls.ts";
+import { filled, filledWhole, meetsCondition } from "../../core/task-type/step-controls.ts";
 import type { Replica } from "../replica/replica.ts";
 import { itemVariables } from "../submission/plan-step.ts";
 import { isTemporary, lagging } from "./availability.ts";
@@ -65,6 +66,7 @@ export async function prepareStep(
     if (held !== undefined) return held;
   }
   const items = await readItems(deps, of, plan);
+  if (items && step.headerNames) assertHasHeader(items, tableName(of), step.headerNames);
   return {
     items,
     used: await usedFiles(deps, of, items),
@@ -74,6 +76,11 @@ export async function prepareStep(
     node: hostOf(deps, of, plan),
     followed: others(of, plan, step.follows).map((other) => createFollowed(deps.replica, other)),
   };
+}
+
+function tableName({ group, step }: StepOf): string {
+  const file = step.items && "file" in step.items ? step.items.file : "";
+  return filled(file, maskDerived(stepVariables(group.decided.spec, step), true).variables);
 }
 
 function others({ group }: StepOf, plan: Plan, numbers: readonly number[] = []): readonly StepOf[] {

@@ -99,6 +99,7 @@ async function replanned(
   const planned = await checkedSpec(deps, submission, submittedBy, {
     deferred,
     isSealed: sealed !== undefined,
+    isScheduled: before.schedule !== undefined,
     ...checkedAs(before),
   });
   if (isSubmittedType(type) && planned.workflow === undefined) throw changesKind(type);

@@ -1,13 +1,14 @@
 // Refuses a submission that would succeed, but most likely do something else than was meant.
 
 import { BlanketError } from "../../core/errors.ts";
-import { checkedItemsName, headerDoubt, usesOf } from "../../core/group/item-doubts.ts";
+import { assertHasHeader, checkedItemsName, usesOf } from "../../core/group/item-doubts.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { type ItemTable, readTable } from "../../core/group/item-table.ts";
 import { decodeItemText, invalidArray } from "../../core/group/item-text.ts";
 import type { Items } from "../../core/group/items.ts";
+import type { Plan } from "../../core/group/plan.ts";
 import { unsetProblems } from "../../core/group/step-data.ts";
-import { assignedIn, textOf } from "../../core/group/step-text.ts";
+import { assignedIn } from "../../core/group/step-text.ts";
 import { typeMistakes, unfilledInType } from "../../core/group/type-mistakes.ts";
 import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
@@ -78,13 +79,13 @@ export function assertArrayIsClear(
 }
 
 /**
- * Checks the tables from which steps take their items. A step has no key that confirms a header,
- * and its script may read a column, so a header is in doubt only if the step reads the bare item.
+ * Refuses at once what would fail a step that takes its items from an uploaded or included table.
  * @throws FIELD_INVALID
  */
 export async function assertSheetsAreClear(
   deps: BlobDeps,
   { type, submission, context }: Run,
+  plan: Plan,
   includes: readonly FileReference[],
 ): Promise<void> {
   // The files of a nested run are known only when its step is due.
@@ -97,20 +98,19 @@ export async function assertSheetsAreClear(
     const bytes = await readSheet(deps, [...includes, ...submission.files], path);
     if (bytes === undefined) continue;
     try {
-      assertSheetFits(step, steps, bytes, path);
+      assertSheetFits(step, plan, bytes, path);
     } catch (error) {
       throw inStep(error, type, step);
     }
   }
 }
 
-function assertSheetFits(step: Step, steps: readonly Step[], bytes: Uint8Array, path: string) {
+function assertSheetFits(step: Step, plan: Plan, bytes: Uint8Array, path: string) {
   const table = readTable(decodeItemText(bytes, path));
   const unfilled = step.work.kind === "inline" && unfilledInType(step.work.type, table.columns);
   if (unfilled) throw invalidArray(`the command ${unfilled}.`);
-  if (step.itemName === undefined && !textOf(step).includes("BLANKET_ITEM")) return;
-  const uses = steps.flatMap((each) => [textOf(each), ...(each.uses?.files ?? [])]);
-  assertHasHeader(table, path, uses.join("\n"));
+  const { headerNames } = plan.find(({ name }) => name === step.name) ?? {};
+  if (headerNames !== undefined) assertHasHeader(table, path, headerNames);
 }
 
 /** A sheet that is missing or too large fails its step, which says so. */
@@ -124,12 +124,4 @@ async function readSheet(deps: BlobDeps, uploads: readonly FileReference[], path
       : readWhole(found.read(), found.sizeBytes);
   }
   return undefined;
-}
-
-function assertHasHeader(table: ItemTable, path: string, uses: string): void {
-  const doubt = headerDoubt(table, path, uses);
-  if (doubt === undefined) return;
-  throw invalidArray(
-    `${doubt}; if it is the header, use or declare that variable. If each line is an item, name the file .txt.`,
-  );
 }

@@ -131,7 +131,7 @@ export async function scheduledSpec(
   submittedBy: string,
   person: Person,
 ): Promise<TaskSpec> {
-  const context = checkedAs(person);
+  const context = { ...checkedAs(person), isScheduled: true };
   const sealed = sealedEnvironmentOf(task);
   if (sealed === undefined) return checkedSpec(deps, task, submittedBy, context);
   const files = task.files.filter((file) => file !== sealed);

@@ -4,6 +4,7 @@ import { type Canonical, canonicalText } from "../../core/canonical.ts";
 import { imageFor } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature, preciseRetriesFeature } from "../../core/features.ts";
+import { headerNames } from "../../core/group/header-names.ts";
 import { hasIndex, namesIndex } from "../../core/group/names-index.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { filesOfSteps, textOf } from "../../core/group/step-text.ts";
@@ -14,6 +15,7 @@ import { isGroup } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import type { WorkflowSpec } from "../../core/spec/progress.ts";
 import { requiring } from "../../core/spec/spec.ts";
+import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -105,8 +107,10 @@ export async function pinPlan(
         ? requiring({ ...spec, usesOnly: true, files: own }, preciseRetriesFeature)
         : spec,
       ...(ignoresIndex(inRun.step) && { ignoresIndex: true }),
+      ...headerOf(run, step, steps, typeOf),
     };
   });
+  await assertSheetsAreClear(deps, run, linked, includes);
   const plan = withSensorsPlaced(linked, run);
   const parts = plan.map(({ name, digest, spec, items }) => [
     name,
@@ -127,6 +131,19 @@ export async function pinPlan(
   };
 }
 
+function headerOf(
+  { type, context }: Run,
+  step: Step,
+  steps: readonly (readonly [StepInRun, PlanStep])[],
+  typeOf: (name: string) => TaskType | undefined,
+): Pick<PlanStep, "headerNames"> {
+  if (step.items === undefined) return {};
+  const followers = steps.flatMap(([other]) => (other.follows.includes(step) ? other.step : []));
+  const isStored = !isSubmittedType(type.name) || context.isScheduled === true;
+  const names = headerNames(step, { followers, typeOf, isStored });
+  return names ? { headerNames: names } : {};
+}
+
 function takesFiles({ items }: Step): boolean {
   return items?.kind === "sheet" || items?.kind === "glob";
 }
@@ -140,7 +157,6 @@ async function includesOfRun(deps: PinPlanDeps, run: Run, pin: Pin | undefined) 
   const isTracked = pin?.entry.includes !== undefined || steps.some(takesFiles);
   const isStored = isTracked || steps.some(({ uses }) => uses);
   const includes = isStored ? await storedIncludes(deps, pin) : [];
-  await assertSheetsAreClear(deps, run, includes);
   return { includes, tracked: isTracked ? includes : [] };
 }
 

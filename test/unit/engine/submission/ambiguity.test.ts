@@ -4,6 +4,7 @@
  */
 import { expect, it } from "vitest";
 
+import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { submittedFilePath } from "../../../../src/core/spec/submitted-file.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
@@ -49,6 +50,55 @@ it.each([
     refusal("FIELD_INVALID", text),
   );
   await workflow(toml("echo $BLANKET_ITEM $liver"), { files });
+});
+
+it("refuses a table of several plain words, unless a column is named", async () => {
+  const { apply, submit, upload } = await start();
+  const files = [await upload("s.csv", "liver,left\nheart,right\n")];
+  const array = { items: { kind: "file", path: "s.csv" } };
+  await apply("bash_task", 'command = "a"');
+  const doubt = refusal("FIELD_INVALID", "# $liver");
+  await expect(submit({ type: "bash_task", array, files })).rejects.toMatchObject(doubt);
+  const toml = (command: string) => `steps.a = { command = '${command}', each.file = "s.csv" }`;
+  const send = async (command: string) =>
+    submit({ type: "./f.toml", files: [...files, await upload(submittedFilePath, toml(command))] });
+  await expect(send("python a.py")).rejects.toMatchObject(doubt);
+  await send("python a.py # $liver");
+});
+
+it.each([
+  ["that a step writes", 'steps.list.command = "list"', '{ step = "list", file = "s.csv" }'],
+  ["of a nested run", "", '{ file = "s.csv" }'],
+])("fails a step whose table %s may have no header", async (_case, above, each) => {
+  const { script, apply, workflow, upload, ended, at, runs, members } = await start();
+  const text = "liver,left\nheart,right\n";
+  script.list = { files: { "s.csv": text } };
+  const inner = (command: string) =>
+    `${above}\nsteps.a = { command = '${command}', each = ${each} }`;
+  await apply("inner", inner("a $BLANKET_ITEM"));
+  const run = await workflow('steps.b.type = "inner"', { files: [await upload("s.csv", text)] });
+  expect(await ended(run)).toMatchObject({ state: "ERROR" });
+  const [nested] = await members(run);
+  const steps = await at((control) => control.steps(nested.id));
+  expect(JSON.stringify(steps)).toContain("the first row of s.csv");
+  expect(runs.filter(({ label }) => label !== "list")).toEqual([]);
+  await apply("inner", inner("a $BLANKET_ITEM # $liver"));
+  await at((control) => control.retry(run.id, "test"));
+  expect(await ended(run)).toMatchObject({ state: "SUCCESS" });
+});
+
+it("keeps running a stored or scheduled workflow whose script reads the columns", async () => {
+  const { at, apply, workflow, upload, ended } = await start();
+  const files = [await upload("s.csv", "organ\nheart\n")];
+  const toml = 'steps.a = { command = "python a.py", each.file = "s.csv" }';
+  expect(await ended(await workflow(toml, { files }))).toMatchObject({ state: "SUCCESS" });
+  await apply("bash_task", 'command = "a"');
+  files.push(await upload(submittedFilePath, toml));
+  const task = { type: "./f.toml", environment: {}, tags: [], files };
+  const definition = { ...scheduleDefaults, when: "@yearly", task };
+  await at((control) => control.setSchedule("job", { definition }, "test"));
+  const [run] = await at((control) => control.runSchedule("job", "test"));
+  expect(await ended(run)).toMatchObject({ state: "SUCCESS" });
 });
 
 it("refuses a new type with a mistake, and keeps one that is stored", async () => {
