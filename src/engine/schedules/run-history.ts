@@ -23,7 +23,7 @@ export interface RunHistory {
   lost(schedule: string): readonly LostRun[];
   /** The runs on lost nodes that the overlap policy has stopped waiting for. */
   outwaited(schedule: string): readonly LostRun[];
-  /** The runs that do not count because they wait for a lost node. They would start on its return. */
+  /** The runs that do not count while they wait for a lost node, and start on its return. */
   stranded(schedule: string): readonly TaskRecord[];
   /** The runs that are or may become active, even if their nodes or their voters are lost. */
   unended(schedule: string): readonly TaskRecord[];

@@ -57,8 +57,6 @@ export function createScheduleBook(
   const decidedIn = new Map<TaskId, number>();
   const replacingIn = new Map<TaskId, number>();
   const failed = new Set<TaskId>();
-  /** A schedule cancels such a run if it waits for a lost node. */
-  const pinned = new Set<TaskId>();
   const runOfTick = new Map<string, TaskId>();
 
   function doubledTick(record: TaskRecord, schedule: Schedule): string | undefined {
@@ -69,7 +67,6 @@ export function createScheduleBook(
       const id = runId(sha256, outbox!, run);
       runs.set(id, record.id);
       if (outbox?.failure !== undefined) failed.add(id);
-      if (run.node !== undefined) pinned.add(id);
       decidedIn.set(id, Math.min(rev, decidedIn.get(id) ?? rev));
       if (isAlways(schedule.definition) || outbox?.spec.isManualRun) continue;
       // A schedule that is deleted and created again is another schedule.
@@ -119,7 +116,10 @@ export function createScheduleBook(
     mayBeReplaced(run) {
       const schedule = runs.get(run);
       if (schedule === undefined || isForgotten(schedule) || overlaps.isOutwaited(run)) return true;
-      return pinned.has(run) || (replacingIn.get(schedule) ?? -1) >= (decidedIn.get(run) ?? 0);
+      return (
+        overlaps.mayBeStranded(run) ||
+        (replacingIn.get(schedule) ?? -1) >= (decidedIn.get(run) ?? 0)
+      );
     },
     stored(record) {
       const { named } = record.decided.spec;
@@ -150,7 +150,10 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
   const seen = new Set<TaskId>();
   const outwaited = new Set<TaskId>();
   const turns = new Set<string>();
+  const pinned = new Set<TaskId>();
   return {
+    /** A schedule that must not overlap cancels a run that waits for a lost node. */
+    mayBeStranded: (run: TaskId) => pinned.has(run),
     /** A retry takes its turn only if no run is going. Runs on several nodes may go together. */
     retried({ id, decided }: TaskRecord, { retryingUntil, createdAt }: Schedule) {
       const turn = `${id} ${retryingUntil}`;
@@ -167,6 +170,7 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
     decided({ id, decided }: TaskRecord, { definition, outbox, createdAt }: Schedule) {
       const [run] = outbox?.runs ?? [];
       if (isAlways(definition) || !outbox || !run) return undefined;
+      for (const each of outbox.runs) if (each.node) pinned.add(runId(sha256, outbox, each));
       const next = runId(sha256, outbox, run);
       // An edit of the policy keeps the outbox that was decided before it.
       if (seen.has(next)) return undefined;

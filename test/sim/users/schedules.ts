@@ -17,7 +17,7 @@ import type { Client } from "./client.ts";
 
 /** Users who manage schedules through any node. */
 export interface ScheduleUsers {
-  /** One of them creates, edits, pauses, resumes, backfills or deletes a schedule, or retries a run. */
+  /** One of them changes, backfills or deletes a schedule, or retries one of its runs. */
   act(): void;
   /** Deletes each schedule that has caught up. Returns what is still to wait for. */
   finish(): string | undefined;
