@@ -151,6 +151,9 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
   const outwaited = new Set<TaskId>();
   const turns = new Set<string>();
   const pinned = new Set<TaskId>();
+  function notePinned(outbox: Outbox): void {
+    for (const run of outbox.runs) if (run.node) pinned.add(runId(sha256, outbox, run));
+  }
   return {
     /** A schedule that must not overlap cancels a run that waits for a lost node. */
     mayBeStranded: (run: TaskId) => pinned.has(run),
@@ -170,7 +173,7 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
     decided({ id, decided }: TaskRecord, { definition, outbox, createdAt }: Schedule) {
       const [run] = outbox?.runs ?? [];
       if (isAlways(definition) || !outbox || !run) return undefined;
-      for (const each of outbox.runs) if (each.node) pinned.add(runId(sha256, outbox, each));
+      notePinned(outbox);
       const next = runId(sha256, outbox, run);
       // An edit of the policy keeps the outbox that was decided before it.
       if (seen.has(next)) return undefined;
