@@ -61,6 +61,12 @@ test("a task with a directory runs", async () => {
   expect(await createCli(node.url).blanket(...args)).toMatchObject({ code: 0, out: "hello\n" });
 });
 
+test("a task that prints nothing has lost no log", async () => {
+  const { id } = await node.submit(bashTask("true"));
+  await node.reaches(id, "SUCCESS");
+  expect(await textOf(`/task/${id}/log/losses`)).toBe("[]");
+});
+
 const five = { environment: { FROGS: 5 } };
 
 test("a task that is cancelled ends, and the next one runs", async () => {

@@ -5,7 +5,7 @@
  *
  * @module-tag smoke
  */
-import { readFileSync, rmSync, statSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
@@ -117,4 +117,22 @@ test.each([
   await fails(/was deleted/, "get", id, "--file", "blanket.stdout.log", "-o", "-");
   await fails(/was deleted|was removed/, "get", id, await tempDirectory());
   expect(await shownLosses(id)).toEqual([{ cause: "deleted", ...where }]);
+});
+
+test("a task that printed nothing or never started has lost no log", async () => {
+  const file = `${await tempDirectory()}/quiet.toml`;
+  const steps = {
+    silent: 'command = "true"',
+    cleared: `command = 'rm -rf "$PWD"'`,
+    skipped: 'command = "echo hello"\ncreates = "/"',
+    unstarted: 'command = "echo hello"\ntags = ["absent"]\nexpires = "1s"',
+  };
+  const tables = Object.entries(steps).map(([name, keys]) => `[steps.${name}]\n${keys}\n`);
+  writeFileSync(file, tables.join(""));
+  const id = (await cli.output("submit", "-q", file)).trim();
+  await cli.blanket("wait", id);
+  for (const name of Object.keys(steps)) {
+    expect(await cli.output("logs", `${id}/${name}`)).toBe("");
+    expect(await shownLosses(`${id}/${name}`)).toBeUndefined();
+  }
 });

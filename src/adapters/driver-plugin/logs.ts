@@ -1,4 +1,12 @@
-import { closeSync, constants, fstatSync, mkdirSync, openSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname } from "node:path";
 
 import { logName } from "../../core/log/live.ts";
@@ -103,14 +111,21 @@ function openFile(path: string, report: (text: string) => void): LogFile {
   // The command may have replaced its log with a link or a FIFO.
   const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW, O_NONBLOCK } = constants;
   const flags = O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK;
-  const file = tried(() => {
+  function open(): number {
     mkdirSync(dirname(path), { recursive: true });
     return openSync(path, flags, 0o644);
-  });
+  }
+  const file = tried(open);
   if (file === undefined) return { sizeAtOpen: 0, append() {}, close() {} };
   return {
     sizeAtOpen: tried(() => fstatSync(file).size) ?? 0,
     append: (bytes) => tried(() => writeFileSync(file, bytes)),
-    close: () => tried(() => closeSync(file)),
+    close: () =>
+      tried(() => {
+        const { nlink, size } = fstatSync(file);
+        closeSync(file);
+        // A command that clears its directory has lost no output if it printed none.
+        if (nlink === 0 && size === 0 && existsSync(dirname(path))) closeSync(open());
+      }),
   };
 }

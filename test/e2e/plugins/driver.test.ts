@@ -15,6 +15,7 @@ import { isAlive } from "../../support/keeper.ts";
 import { needs } from "../../support/needs.ts";
 import { startTestNode } from "../../support/node.ts";
 import { agentToken, examples, python, startAgent } from "../../support/plugins/plugins.ts";
+import { bashTask } from "../../support/tasks.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
 needs("python3");
@@ -57,6 +58,9 @@ test("a task survives the death of the plug-in and of the daemon", async () => {
   const first = await readyPid();
   expect(JSON.parse(await get("/task_type/agent_load"))).toMatchObject({ source: "plugin" });
   await node.reaches((await node.submit({ type: "agent_load" })).id, "SUCCESS");
+  const silent = await node.submit({ ...bashTask("rm -f ./*"), driver: "lab" });
+  await node.reaches(silent.id, "SUCCESS");
+  expect(await get(`/task/${silent.id}/log/losses`)).toBe("[]");
   const stuck = await node.submit({ type: "echo_task", driver: "broken" });
   const cause = "the plug-in broken exited with code 9 (stderr: no licence)";
   const [why, doctor] = await Promise.all([cli.blanket("why", stuck.id), cli.blanket("doctor")]);
