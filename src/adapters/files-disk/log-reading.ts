@@ -6,10 +6,11 @@ import { BlanketError } from "../../core/errors.ts";
 import { logName, streamOfLog } from "../../core/log/live.ts";
 import { logLossText, lossOfHole } from "../../core/log/loss.ts";
 import { logRest } from "../../core/log/rest.ts";
+import { tokenBytesMax } from "../../core/log/task-token.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { ResultFile } from "../../ports/files.ts";
 import { readHole, restoreHole } from "./log-holes.ts";
-import { maskTokens, tokenBytesMax } from "./log-tokens.ts";
+import { maskTokens } from "./log-tokens.ts";
 import { logPlaces, readPart } from "./logs.ts";
 
 /** Empty at the end of the log and inside its hole. */

@@ -1,9 +1,16 @@
 import { closeSync, openSync, readSync, statfsSync, unlinkSync, writeSync } from "node:fs";
 
 import { limits } from "../../core/limits.ts";
-import { defaultLogBytesMax, headBytes, holeFor, shareBeside } from "../../core/log/hole.ts";
+import {
+  defaultLogBytesMax,
+  headBytes,
+  holeFor,
+  type LogHole,
+  shareBeside,
+} from "../../core/log/hole.ts";
 import { createMasker } from "../../core/log/masker.ts";
 import { holeLine } from "../../core/log/rest.ts";
+import { afterTokenAt, rangeAround, tokenBytesMax } from "../../core/log/task-token.ts";
 import type { Cut, ItemDetails } from "../../core/pack/report.ts";
 import { codeOf } from "../error-code.ts";
 import type { PipeCalls } from "../output/pipe-calls.ts";
@@ -86,13 +93,30 @@ function createLog(
   }
 
   function writeRest(allowedBytes: number): Cut | undefined {
-    let hole = holeFor(size, undefined, allowedBytes);
-    if (lostTo > 0) hole = { from: liveBytes(), to: Math.max(lostTo, hole?.to ?? 0) };
-    ring.copyTo(target, liveBytes(), hole?.from ?? size);
+    const hole = holeOf(allowedBytes);
+    copyFromRing(liveBytes(), hole?.from ?? size);
     if (hole === undefined) return undefined;
     const lineBytes = writeAll(target, holeLine(hole));
-    ring.copyTo(target, hole.to, size);
+    copyFromRing(hole.to, size);
     return [hole.from, hole.to, lineBytes];
+  }
+
+  function holeOf(allowedBytes: number): LogHole | undefined {
+    const hole = holeFor(size, undefined, allowedBytes);
+    if (lostTo === 0) return hole && { ...hole, to: afterToken(hole.to) };
+    // The lost bytes may have had the start of a token.
+    const to = Math.min(size, Math.max(lostTo + tokenBytesMax, hole?.to ?? 0));
+    return { from: liveBytes(), to: to === size ? to : afterToken(to) };
+  }
+
+  function afterToken(offset: number): number {
+    const [from, to] = rangeAround(offset);
+    const parts = Array.from(ring.read(from, Math.min(to, size)), (part) => Buffer.from(part));
+    return afterTokenAt(offset, Buffer.concat(parts));
+  }
+
+  function copyFromRing(from: number, to: number): void {
+    for (const part of ring.read(from, to)) writeAll(target, part);
   }
 
   return {
@@ -140,12 +164,14 @@ function createRing(path: string, limit: () => number) {
         done += writeSync(file, bytes, done, length, place);
       }
     },
-    copyTo(target: number, from: number, to: number): void {
+    /** Each part is overwritten by the next. */
+    *read(from: number, to: number): Generator<Uint8Array> {
       if (file === undefined) return;
       for (let at = from; at < to;) {
         const length = Math.min(buffer.length, to - at, limit() - placeOf(at));
         readSync(file, buffer, 0, length, placeOf(at));
-        at += writeAll(target, buffer.subarray(0, length));
+        yield buffer.subarray(0, length);
+        at += length;
       }
     },
     clear(): void {

@@ -116,4 +116,11 @@ describe.each(hasCgroupV1 ? ["cgroup1", "polling"] : ["polling"])("with %s", (me
     expect(whole === all.slice(0, all.indexOf("500001"))).toBe(true);
     expect(last).toBe("last\n");
   });
+
+  test("a cut leaves no part of a task's token without its prefix", async () => {
+    const token = `blanket_task_${"0".repeat(36)}_1_${"ab".repeat(32)}`;
+    const { runs, read } = await runPack("tokens", [sh(`yes ${token} | head -n 60000`)]);
+    expect(runs[0].cuts.stdout[1] % (token.length + 1)).toBe(token.length);
+    expect(read("blanket.stdout.log").split("limit]\n")[1].slice(0, 14)).toBe("\nblanket_task_");
+  });
 });
