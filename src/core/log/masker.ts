@@ -98,8 +98,9 @@ const lineCharactersMin = 8;
 
 /**
  * The strings to mask for a secret. Beside the value, they are what ordinary use prints: its lines
- * (`head`), its words joined by spaces (`echo $X`), its quoted forms (`set -x`, JSON), and the keys
- * in it if it is a JSON object.
+ * (`head`), its words joined by spaces (`echo $X`), its quoted forms (`set -x`, JSON), its form
+ * after a shell has removed its quotes, its forms in a URL and in base64, and the keys in it if it
+ * is a JSON object.
  */
 export function formsToMask(value: string): readonly string[] {
   const lines = value.split("\n").map((line) => line.trim());
@@ -110,7 +111,45 @@ export function formsToMask(value: string): readonly string[] {
     form.replaceAll("'", String.raw`'\''`),
     JSON.stringify(form).slice(1, -1),
   ]);
-  return [...new Set([...forms, ...keysInJson(value).flatMap(formsToMask)])];
+  const unquoted = [value, words, ...long]
+    .map((form) => form.replaceAll('"', ""))
+    .filter((form) => form.trim().length >= lineCharactersMin);
+  const encoded = [...urlForms(value.trim()), ...base64Forms(value.trim())];
+  const keys = keysInJson(value).flatMap(formsToMask);
+  return [...new Set([...forms, ...unquoted, ...encoded, ...keys])];
+}
+
+/** Encoders differ in the characters that they keep, and in how they write a space. */
+function urlForms(value: string): readonly string[] {
+  const ofJavaScript = encodeURIComponent(value.toWellFormed());
+  const strict = ofJavaScript.replaceAll(
+    /[!'()*]/g,
+    (character) => `%${character.codePointAt(0)?.toString(16).toUpperCase()}`,
+  );
+  const ofPython = strict.replaceAll("%2F", "/");
+  const inQuery = strict.replaceAll("%20", "+");
+  const ofJava = inQuery.replaceAll("%2A", "*").replaceAll("~", "%7E");
+  return [ofJavaScript, strict, ofPython, inQuery, ofJava];
+}
+
+/** A shorter form would occur in other base64 by chance. */
+const base64CharactersMin = 6;
+/** The lines of the `base64` command. */
+const base64Line = /.{1,76}/g;
+
+/**
+ * Base64 encodes groups of three bytes, so a value has three forms, depending on the length of the
+ * text before it, such as `user:`. Each lacks the characters that depend on the adjacent bytes.
+ */
+function base64Forms(value: string): readonly string[] {
+  const bytes = Array.from(encode(value), (byte) => String.fromCodePoint(byte)).join("");
+  const forms = [0, 1, 2].map((before) => {
+    const from = Math.ceil((before * 4) / 3);
+    const to = Math.floor(((before + bytes.length) * 4) / 3);
+    return btoa("\0".repeat(before) + bytes).slice(from, to);
+  });
+  const lines = forms[0]?.match(base64Line) ?? [];
+  return [...forms, ...lines].filter(({ length }) => length >= base64CharactersMin);
 }
 
 /** The long strings with secret-looking names, such as `private_key`, at any depth. */

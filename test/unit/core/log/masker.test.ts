@@ -134,3 +134,37 @@ test("a program that parses or quotes a secret does not reveal it", () => {
   const password = String.raw`a"b\XYZZY`;
   expect(maskText(JSON.stringify(password), formsToMask(password))).toBe('"***"');
 });
+
+test("a secret is masked in a URL, however it is encoded", () => {
+  const value = "XYZZY/é b*~(c)+@";
+  const urls = [
+    encodeURIComponent(value),
+    new URLSearchParams({ "": value }).toString().slice(1),
+    "XYZZY/%C3%A9%20b%2A~%28c%29%2B%40",
+    "XYZZY%2F%C3%A9%20b%2A~%28c%29%2B%40",
+    "XYZZY%2F%C3%A9+b%2A~%28c%29%2B%40",
+  ];
+  for (const url of urls) expect(maskText(`?key=${url}&`, formsToMask(value))).toBe("?key=***&");
+});
+
+test("base64 keeps less than a byte at each end of a secret, whatever surrounds it", () => {
+  const secrets = string({ unit: constantFrom("a", "Z", "?", "é", "7"), minLength: 5 });
+  assert(
+    property(string(), secrets, string(), (before, value, after) => {
+      const encoded = Buffer.from(before + value + after).toString("base64");
+      const left = maskText(encoded, formsToMask(value)).replaceAll(/[*=]/g, "");
+      expect(left.length).toBeLessThanOrEqual(Math.ceil(((before + after).length * 4) / 3) + 2);
+    }),
+    { seed: 1 },
+  );
+});
+
+test("a long secret is masked in the lines of the base64 command", () => {
+  const value = "github_pat_0123456789".repeat(5);
+  const wrapped = btoa(value).replace(/.{76}/, "$&\n");
+  expect(maskText(wrapped, formsToMask(value))).toBe("***\n***");
+});
+
+test("a JSON secret is masked after a shell has removed its quotes", () => {
+  expect(maskText("{pin: XYZZY}\n", formsToMask('{"pin": "XYZZY"}'))).toBe("***\n");
+});
