@@ -24,10 +24,14 @@ command = '''
 printf %s "$DB_PASSWORD" | wc -c
 printf 'split: %s' "\${DB_PASSWORD:0:9}"; sleep 0.2; echo "\${DB_PASSWORD:9}"
 echo "$DB_PASSWORD" >&2
-echo "URL=db://$DB_PASSWORD" > "$BLANKET_OUTPUT"
 curl -s -X PUT -G -d progress=5 --data-urlencode "note=$DB_PASSWORD" \\
   "$BLANKET_URL/task/$BLANKET_TASK_ID/progress" > /dev/null
 curl -s "$BLANKET_URL/task/$BLANKET_TASK_ID" | grep -c -F '***'
+'''`,
+  reporting: `secrets = ["DB_PASSWORD"]
+command = '''
+echo "PICKLE=$(echo "a$DB_PASSWORD" | base64)" > "$BLANKET_OUTPUT"
+[ -z "$URL" ] || echo "URL=$URL$DB_PASSWORD" >> "$BLANKET_OUTPUT"
 '''`,
   exposed: `secrets = ["DB_PASSWORD"]\ncommand = "echo {{.DB_PASSWORD}}"`,
 };
@@ -66,9 +70,7 @@ test("a task on another node gets the value, which is masked and never stored in
   expect(await setSecret("DB_PASSWORD", `${value}\n`)).toMatchObject({ code: 0, err: "" });
 
   const { id } = await nodes[1].submit({ type: "leaky", tags: ["node:badger"] });
-  const { result, reason } = await nodes[0].reaches(id, "SUCCESS");
-  expect(result).toEqual({ URL: "db://***" });
-  expect(reason).toMatch(/^warning: its result contained a secret/);
+  await nodes[0].reaches(id, "SUCCESS");
   const { out, err } = await cli.blanket("logs", id);
   expect(out).toContain(`${value.length}\n`);
   expect(out).toMatch(/^1$/m);
@@ -91,7 +93,18 @@ test("a task on another node gets the value, which is masked and never stored in
       ]).status,
     ).toBe(1);
   }
-  expect(await cli.output("secret", "ls")).toMatch(/^DB_PASSWORD +\S+ ago by \S+ +leaky$/m);
+  expect(await cli.output("secret", "ls")).toMatch(
+    /^DB_PASSWORD +\S+ ago by \S+ +leaky, ?reporting$/m,
+  );
+});
+
+test("a secret fails a result, unless it is in the copy of a Python call's file", async () => {
+  const { id } = await nodes[0].submit({ type: "reporting", environment: { URL: "db://" } });
+  const { result, reason } = await nodes[0].reaches(id, "ERROR");
+  expect(result).toBeNull();
+  expect(reason).toContain("line 2 of $BLANKET_OUTPUT contains a secret");
+  const call = await nodes[0].submit({ type: "reporting" });
+  expect((await nodes[0].reaches(call.id, "SUCCESS")).result).toBeNull();
 });
 
 test("a task waits while its secret is deleted, and runs when it is set again", async () => {

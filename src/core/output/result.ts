@@ -8,14 +8,13 @@ export type ResultReading =
   | {
       readonly kind: "result";
       readonly result: Readonly<Record<string, string>>;
-      readonly warning?: string;
     }
   | { readonly kind: "problem"; readonly reason: string };
 
 export const resultIsNoFile = "$BLANKET_OUTPUT is not a regular file; write NAME=value lines to it";
 
-const secretInResult =
-  "warning: its result contained a secret, so dependents get *** in its place; give them the secret itself";
+/** Repeats a Python call's result file in base64. Its client reads the file if this is absent. */
+const pickleStart = "PICKLE=";
 
 const quotedCharsMax = 60;
 
@@ -65,12 +64,16 @@ export function readResultFile(content: Uint8Array, mask: (text: string) => stri
       `line ${line} of $BLANKET_OUTPUT is not UTF-8; pass binary data in outputs`,
     );
   }
-  // Mask first, because a secret may span lines and an error quotes its line.
-  const masked = mask(lines.join("\n"));
-  const reading = parseResult(masked);
-  return masked === lines.join("\n") || reading.kind === "problem"
-    ? reading
-    : { ...reading, warning: secretInResult };
+  const kept = lines.map((line) =>
+    line.startsWith(pickleStart) && mask(line) !== line ? "" : line,
+  );
+  // A secret may span lines.
+  const masked = mask(kept.join("\n")).split("\n");
+  const changed = kept.findIndex((line, index) => line !== masked[index]);
+  if (changed === -1) return parseResult(kept.join("\n"));
+  return resultProblem(
+    `line ${changed + 1} of $BLANKET_OUTPUT contains a secret; leave it out, and give dependents the secret itself`,
+  );
 }
 
 function isUtf8(bytes: Uint8Array): boolean {

@@ -80,11 +80,8 @@ export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<
   if (reading.kind === "problem") {
     return outcome.kind === "success" ? failed(outcome, reading.reason) : outcome;
   }
-  const { result, warning } = reading;
-  const reported =
-    Object.keys(result).length === 0
-      ? outcome
-      : { ...(warning && outcome.kind === "success" && { reason: warning }), ...outcome, result };
+  const { result } = reading;
+  const reported = Object.keys(result).length === 0 ? outcome : { ...outcome, result };
   const { spec } = record.decided;
   if (outcome.kind !== "success" || spec.outputs === undefined) return reported;
   const { uploadBytesMax } = deps.options;

@@ -110,8 +110,7 @@ function withResult(end: ItemEnd, path: string, secrets: readonly string[]): Ite
     maskText(text, secrets),
   );
   if (reading.kind === "problem") throw new Error(reading.reason);
-  const warning = reading.warning && end.kind === "success" && { reason: reading.warning };
-  return { ...end, ...warning, result: reading.result };
+  return { ...end, result: reading.result };
 }
 
 /**

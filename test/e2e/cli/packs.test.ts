@@ -291,7 +291,7 @@ command = '''
 printf {{.N}} >> ${witness}
 [ $N$BLANKET_ATTEMPT != 11 ] || exit 7
 printf %s "$KEY $WORD $NODE_OPTIONS open"
-echo "R=$N$KEY" > $BLANKET_OUTPUT
+echo "R=$N" > $BLANKET_OUTPUT
 if [ $N != 2 ] || [ -e ${mended} ]; then grep ,$N inputs/list/rows.csv > out; fi'''
 [steps.join]
 needs = ["work"]
@@ -307,7 +307,7 @@ command = 'cat inputs/work/*/out blanket.inputs/work.tsv'
     "work/1": "*** a b --odd open",
     "work/2": "*** c --odd open",
     "work/3": "*** d --odd open",
-    join: "a b,1\nc,2\nd,3\nindex\tstate\titem\tR\n1\tSUCCESS\ta b\t1***\n2\tSUCCESS\tc\t2***\n3\tSUCCESS\td\t3***\n",
+    join: "a b,1\nc,2\nd,3\nindex\tstate\titem\tR\n1\tSUCCESS\ta b\t1\n2\tSUCCESS\tc\t2\n3\tSUCCESS\td\t3\n",
   });
   expect(readFileSync(witness, "utf8").split("").toSorted().join("")).toBe("11223");
   const saved = join(directory, "saved");
