@@ -186,6 +186,8 @@ export interface Files extends BlobFiles {
   openInTar(tar: StoredTar, path: string): Promise<ResultNode | undefined>;
   /** Compresses with gzip. Equal input gives equal bytes. */
   compress(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
+  /** The references that `storeIncludes` would return. It stores nothing. */
+  hashIncludes(from: string, patterns: DirectoryPlan["include"]): Promise<readonly FileReference[]>;
   /** Stores the files that a type includes as uploads. @throws FILE_UNKNOWN, STORE_UNAVAILABLE */
   storeIncludes(
     from: string,

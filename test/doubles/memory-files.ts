@@ -214,6 +214,7 @@ export function createMemoryFiles(
     async *compress(bytes) {
       yield gzipSync(joined(await Array.fromAsync(bytes)));
     },
+    hashIncludes: async () => [],
     storeIncludes: () => Promise.reject(new Error("these files have no type directories")),
     async *readBlob(sha256, slice = [0, Infinity]) {
       yield blobs.get(sha256)?.bytes.subarray(...slice) ?? new Uint8Array();

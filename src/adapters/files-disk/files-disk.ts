@@ -114,7 +114,7 @@ const hashedPartsMax = 2 * limits.uploadFilesMax;
 
 function treeAccess(
   blobs: Blobs,
-): Pick<Files, "openInTree" | "listTree" | "hashTree" | "storeIncludes"> {
+): Pick<Files, "openInTree" | "listTree" | "hashTree" | "hashIncludes" | "storeIncludes"> {
   const hashed = new Map<string, Awaited<ReturnType<Files["hashTree"]>>>();
   return {
     async hashTree(sha256) {
@@ -127,10 +127,11 @@ function treeAccess(
     openInTree: async (sha256, path) =>
       (await trees()).openInTree(() => blobs.readBlob(sha256), path),
     listTree: async (sha256) => (await trees()).listTree(blobs.readBlob(sha256)),
+    hashIncludes: async (from, patterns) =>
+      (await bundleIncludes(from, patterns)).map(({ read: _read, ...part }) => part),
     async storeIncludes(from, patterns) {
-      const { bundleFiles } = await import("../../archive/bundle.ts");
       const files: FileReference[] = [];
-      for (const { read, ...part } of await bundleFiles(await findIncludes(from, patterns))) {
+      for (const { read, ...part } of await bundleIncludes(from, patterns)) {
         files.push({ ...part, ...(await blobs.storeBlob(read(), part.sizeBytes)) });
       }
       return files;
@@ -168,4 +169,9 @@ function outputAccess(
     },
     pathExists,
   };
+}
+
+async function bundleIncludes(...where: Parameters<typeof findIncludes>) {
+  const { bundleFiles } = await import("../../archive/bundle.ts");
+  return bundleFiles(await findIncludes(...where));
 }

@@ -150,14 +150,24 @@ function takesFiles({ items }: Step): boolean {
 
 /**
  * The files that a node's own type includes are stored only if they may hold items, or for `uses`.
- * The steps without `uses` depend on those that are `tracked`.
+ * The steps without `uses` depend on those that are `tracked`, which need only be hashed.
  */
 async function includesOfRun(deps: PinPlanDeps, run: Run, pin: Pin | undefined) {
   const { steps = [] } = run.type;
-  const isTracked = pin?.entry.includes !== undefined || steps.some(takesFiles);
-  const isStored = isTracked || steps.some(({ uses }) => uses);
+  const isStored =
+    pin?.entry.includes !== undefined || steps.some((step) => takesFiles(step) || step.uses);
   const includes = isStored ? await storedIncludes(deps, pin) : [];
-  return { includes, tracked: isTracked ? includes : [] };
+  return { includes, tracked: isStored ? includes : await hashedIncludes(deps, pin) };
+}
+
+async function hashedIncludes({ ports }: PinPlanDeps, pin: Pin | undefined) {
+  const { name = "", type, configFile = "" } = pin?.entry ?? {};
+  if (!type?.filesToInclude.length || ports.types.lookup(name) === undefined) return [];
+  return ports.files.hashIncludes(directoryOf(configFile), type.filesToInclude);
+}
+
+function directoryOf(file: string): string {
+  return file.slice(0, file.lastIndexOf("/"));
 }
 
 /** A type's included files are part of its command, so a step with `uses` gets them too. */
@@ -178,8 +188,7 @@ async function storedIncludes({ ports }: PinPlanDeps, pin: Pin | undefined) {
     const message = `a step with uses runs ${name}, whose included files are only on another node; \`blanket apply\` that type, or remove uses.`;
     throw new BlanketError("TYPE_INVALID", message, { type: name });
   }
-  const directory = configFile.slice(0, configFile.lastIndexOf("/"));
-  return ports.files.storeIncludes(directory, type.filesToInclude);
+  return ports.files.storeIncludes(directoryOf(configFile), type.filesToInclude);
 }
 
 function controlsOf(

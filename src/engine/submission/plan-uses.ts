@@ -3,12 +3,10 @@
 import { BlanketError } from "../../core/errors.ts";
 import { requireFiles } from "../../core/group/uses.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
-import type { TaskSpec } from "../../core/spec/spec.ts";
 import { placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { BlobDeps } from "../files/require-blob.ts";
 import { readIndex } from "../files/run-files.ts";
-import { entryOfTask } from "../files/submitted-files.ts";
 import type { Run } from "./plan-step.ts";
 
 /**
@@ -44,15 +42,4 @@ export function inStep(error: unknown, type: TaskType, { name, uses }: Step): un
   const advice = isHidden ? " The step gets only the variables that its uses lists." : "";
   const message = `step ${name} of ${type.name}: ${error.message}${advice}`;
   return new BlanketError(error.code, message, { ...error.details, step: name });
-}
-
-export function usesWarnings(deps: BlobDeps, spec: TaskSpec): readonly string[] {
-  const { type, source } = (spec.workflow && entryOfTask(deps.ports, spec)) ?? {};
-  if (type?.steps === undefined || source === "cluster" || type.filesToInclude.length === 0)
-    return [];
-  const loose = type.steps.find(({ uses, work }) => work.kind === "inline" && uses === undefined);
-  if (loose === undefined) return [];
-  return [
-    `steps without uses, such as ${loose.name}, read the included files of ${type.name} when they start, and a retry may miss an edit; add uses, or \`blanket apply\` the type`,
-  ];
 }

@@ -45,7 +45,6 @@ import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
-import { usesWarnings } from "./plan-uses.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
 import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "./timeout-max.ts";
@@ -282,7 +281,6 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
     ...perWarnings(spec),
     ...(isSubmittedType(spec.type) ? joinedPoolWarnings(entryOfTask(deps.ports, spec)?.type) : []),
     ...oomPolicyWarnings(spec),
-    ...usesWarnings(deps, spec),
     ...(deps.named.get("pause", spec.type) ? [describePausedType(spec.type)] : []),
     ...recipientWarnings(deps, spec.notify?.to ?? [], spec.account),
     ...unknown.map(

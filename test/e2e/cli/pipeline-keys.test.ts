@@ -34,6 +34,8 @@ files = { each.files = "data/*.fq", command = 'echo "R=$(cat "$BLANKET_ITEM")" >
 edit = { uses = ["$SCRIPT"], command = 'test ! -e say.sh && echo "echo R=new" > "$SCRIPT"' }
 say = { uses = ["say.sh"], needs = ["edit"], command = 'test ! -e samples.csv && sh say.sh' }
 loose = { command = "true" }`,
+  "unlisted.toml": 'files_to_include = [["tell.sh"]]\nsteps.tell.command = "sh tell.sh"',
+  "tell.sh": "echo old",
   "say.sh": "echo R=old",
   "samples.csv": "\uFEFFsample;reads\r\nb;data/s10.fq\r\na;data/s2.fq\r\n",
   "data/s2.fq": "two",
@@ -97,7 +99,7 @@ test.each([
 
 test("steps with uses get one version of a node's included file, and a retry sees the edit", async () => {
   const script = `SCRIPT=${join(directory, "say.sh")}`;
-  const { out, err } = await cli.blanket(
+  const { out } = await cli.blanket(
     "submit",
     "edited",
     "--name",
@@ -107,9 +109,14 @@ test("steps with uses get one version of a node's included file, and a retry see
     "--follow",
   );
   expect(out).toContain("R=old");
-  expect(err).toContain("steps without uses, such as loose");
   const plan = await cli.output("retry", "edited", "--dry-run");
   expect(plan).toMatch(/rerun 1 of 3.*Changed for say: the file say\.sh/s);
+});
+
+test("a retry sees the edit of a node's included file in a step without uses", async () => {
+  await cli.output("submit", "unlisted", "--name", "unlisted", "--wait");
+  writeFileSync(join(directory, "tell.sh"), "echo new");
+  expect(await cli.output("retry", "unlisted", "--dry-run")).toMatch(/rerun.*the file tell\.sh/s);
 });
 
 test("apply and validate refuse a workflow that works only once, or has a stray placeholder", async () => {
