@@ -76,6 +76,22 @@ def test_a_deleted_input_is_still_sent(caplog):
     assert "as they were last sent" in caplog.text
 
 
+def test_a_deleted_input_does_not_hide_the_edit_of_another():
+    write({"input": "kept", "settings": "old"})
+    with Executor(files=["input", "settings"]) as pool:
+        os.remove("input")
+        write({"settings": "newer"})
+        with pytest.raises(FileNotFoundError):
+            pool.submit(Path("settings").read_text).result()
+
+
+def test_here_refuses_a_variable_that_it_would_change(client, monkeypatch):
+    monkeypatch.setenv("PLACE", "caf\udce9")
+    with pytest.raises(BlanketError) as refused:
+        client.run("true", here=True)
+    assert refused.value.details == {"names": ["PLACE"]}
+
+
 def test_here_takes_the_directory_environment_and_interpreter(client, monkeypatch):
     write({"lib/beside.py": "VALUE = 5"})
     monkeypatch.syspath_prepend("lib")

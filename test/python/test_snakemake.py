@@ -62,20 +62,24 @@ rule oversized:
     assert Path("seen").read_text() == f"{sys.executable} frog 4\n"
 
 
-@pytest.mark.parametrize("refusal", ["strict environment", "512 KiB"])
-def test_jobs_are_submitted_if_the_environment_is_refused(refusal, tmp_path, monkeypatch, request):
-    if refusal == "strict environment":
-        monkeypatch.setenv("BLANKET_STRICT_ENVIRONMENT", "true")
-        node = Node(tmp_path / "strict")
-        request.addfinalizer(node.stop)
-        monkeypatch.setenv("BLANKET_URL", node.url)
-    else:
-        for n in range(6):
-            monkeypatch.setenv(f"LARGE_{n}", "x" * 100_000)
+def test_no_job_runs_without_an_environment_that_is_too_large(monkeypatch):
+    for n in range(6):
+        monkeypatch.setenv(f"LARGE_{n}", "x" * 100_000)
+    with snakemake('rule bulky:\n output: "out"\n shell: ":"') as process:
+        read_until(process, "512 KiB")
+        assert "is task" not in process.stderr.read()
+    assert tasks(search="bulky-") == []
+
+
+def test_jobs_are_submitted_if_the_environment_is_strict(tmp_path, monkeypatch, request):
+    monkeypatch.setenv("BLANKET_STRICT_ENVIRONMENT", "true")
+    node = Node(tmp_path / "strict")
+    request.addfinalizer(node.stop)
+    monkeypatch.setenv("BLANKET_URL", node.url)
     snakefile = 'rule unsealed:\n output: "{n}.out"\n resources: blanket_tags="absent"\n shell: ":"'
     with snakemake(snakefile, "1.out", "2.out") as process:
         said = read_until(process, "is task") + read_until(process, "is task")
-    assert said.count(refusal) == 1
+    assert said.count("strict environment") == 1
     assert [task["cwd"] for task in tasks(search="unsealed-")] == [str(tmp_path)] * 2
 
 

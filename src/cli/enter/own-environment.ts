@@ -9,15 +9,17 @@ import { callerText, callerVariable, softLimitsIn } from "../../core/task-type/c
 import { interpreterOf } from "../../core/task-type/shebang.ts";
 import { commandText, withTypedCommand } from "../../present/task-name.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
-import { sayWarnings } from "../terminal/terminal.ts";
 
-/** The variables that `run --here` sends. */
+/** The variables that `run --here` sends. @throws ENVIRONMENT_INVALID */
 export function ownEnvironment(): Record<string, string> {
   const all = withoutDefaultThreads({ PATH: "/usr/bin:/bin", ...beforeLauncher(), ...process.env });
   const own = Object.entries(all).filter(([name]) => !name.startsWith("BLANKET_"));
   // Node.js decodes bytes that are not UTF-8 as this character.
-  const changed = own.filter(([, value]) => value.includes("\uFFFD"));
-  sayWarnings(changed.map(([name]) => `${name} is not UTF-8, so the task gets a changed value`));
+  const names = own.flatMap(([name, value]) => (value.includes("\uFFFD") ? name : []));
+  if (names.length > 0) {
+    const message = `--here cannot send a variable that is not UTF-8; run \`unset ${names.join(" ")}\` first.`;
+    throw new BlanketError("ENVIRONMENT_INVALID", message, { names });
+  }
   return { ...Object.fromEntries(own), [callerVariable]: ownSettings() };
 }
 

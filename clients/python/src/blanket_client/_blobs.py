@@ -68,7 +68,8 @@ def read_unchanged(path: str, seen: os.stat_result) -> Iterator[bytes]:
                     return
                 yield chunk
     except OSError as error:
-        raise BlanketError(f"cannot upload {path}: {error}", "UPLOAD_INVALID") from None
+        message = f"cannot upload {path}: {error}"
+        raise BlanketError(message, "UPLOAD_INVALID", {"path": path}) from None
 
 
 def timeout_for(blobs: Iterable[Blob]) -> float:

@@ -13,7 +13,7 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import Any, Literal, TypedDict
 
-from ._errors import BlanketError, Json, log
+from ._errors import BlanketError, Json
 from ._plain import camel, camel_case
 from ._task import Task
 from ._uploads import LocalPath
@@ -96,9 +96,9 @@ def with_caller(fields: Json) -> Json:
             {"field": "here"},
         )
     own = {name: text for name, text in os.environ.items() if not name.startswith("BLANKET_")}
-    for name, text in own.items():
-        if re.search("[\udc80-\udcff]", text):
-            log.warning("%s is not UTF-8, so the task gets a changed value", name)
+    if names := [name for name, text in own.items() if re.search("[\udc80-\udcff]", text)]:
+        message = f"here= cannot send a variable that is not UTF-8; unset {', '.join(names)}."
+        raise BlanketError(message, "ENVIRONMENT_INVALID", {"names": names})
     own["BLANKET_CALLER"] = _own_settings()
     others = {name: value for name, value in fields.items() if name != "here"}
     cwd = os.path.abspath(fields.get("cwd", "."))

@@ -86,15 +86,13 @@ class Template:
     def refresh(self) -> None:
         """Sends the files and modules again if any has changed."""
         with self._lock:
-            if not (changed := list(self._changed_paths())):
+            changed = list(self._changed_paths())
+            if not changed and not self._has_fresh_file():
                 return
             try:
                 self._upload()
             except (FileNotFoundError, BlanketError) as error:
-                # A deleted input, or a log that grows all the time, is no reason to fail.
-                is_local = isinstance(error, OSError) or error.code == "UPLOAD_INVALID"
-                has_new_code = any(p.endswith(".py") and os.path.exists(p) for p in changed)
-                if has_new_code or not is_local:
+                if not _is_harmless(error, changed):
                     raise
                 self._client._warn_once(f"calls get the files as they were last sent: {error}")
 
@@ -124,9 +122,23 @@ class Template:
                 except (FileNotFoundError, NotADirectoryError):
                     yield path
                     continue
-                was_fresh = abs(self._read_at - entry.seen.st_ctime_ns) < TICK_NS
-                if was_fresh or _stamp(now) != _stamp(entry.seen):
+                if _stamp(now) != _stamp(entry.seen):
                     yield path
+
+    def _has_fresh_file(self) -> bool:
+        """A file that was read just after a write can change again, and keep its times."""
+        entries = (entry for upload in self._uploads for entry in upload.entries)
+        return any(abs(self._read_at - entry.seen.st_ctime_ns) < TICK_NS for entry in entries)
+
+
+def _is_harmless(error: FileNotFoundError | BlanketError, changed: list[str]) -> bool:
+    """A deleted input, or a log that grows all the time, is harmless if it hides no edit."""
+    edited = {os.path.normpath(path) for path in changed if os.path.exists(path)}
+    if isinstance(error, FileNotFoundError):
+        return not edited
+    refused = os.path.normpath(error.details.get("path", ""))
+    others = edited if refused.endswith(".py") else edited - {refused}
+    return error.code == "UPLOAD_INVALID" and not others
 
 
 def _stamp(seen: os.stat_result) -> tuple[int, ...]:

@@ -160,7 +160,9 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
             own = {name: value for name, value in options.items() if name != "cwd" or not is_own}
             return self._client.run(command, here=True, **own)
         except BlanketError as error:
-            if error.details.get("field") != "sealedEnvironment" and error.code != "BODY_TOO_LARGE":
+            # Only a strict environment is the admin's choice. The user can repair the rest.
+            refusal = (error.code, error.details.get("field"))
+            if refusal != ("ENVIRONMENT_INVALID", "sealedEnvironment"):
                 raise
             self._sends_environment = False
             self.logger.warning(
