@@ -123,3 +123,11 @@ def test_a_bad_archive_is_refused(tmp_path):
         with pytest.raises(BlanketError):
             report([unpack(io.BytesIO(content), Merge(Path("out")))])
     assert os.listdir() == ["out"]
+
+
+def test_a_script_with_crlf_is_refused_if_a_shell_would_read_it(client):
+    Path("go.sh").write_bytes(b"touch out\r\n")
+    for files in (["go.sh"], "."):
+        with pytest.raises(BlanketError, match="CRLF"):
+            client.run("bash go.sh", files=files)
+    client.run("wc -c go.sh", files=["go.sh"])

@@ -4,7 +4,11 @@ import { dirname, relative } from "node:path";
 import { bundleFiles, type BundlePart } from "../../archive/bundle.ts";
 import { createIncludeFilter } from "../../archive/include-filter.ts";
 import { timetable } from "../../calendar/calendar.ts";
-import { lineEndingsWarning } from "../../client/uploads/line-endings.ts";
+import {
+  assertShellCanRead,
+  includedScripts,
+  lineEndingsWarning,
+} from "../../client/uploads/line-endings.ts";
 import {
   includesOf,
   readTypeSource,
@@ -49,8 +53,9 @@ export async function readTypes(
       const filter = createIncludeFilter(dirname(source.path));
       const includes = await includesOf(source, filter);
       for (const notice of filter.notices(includes)) say(`blanket: ${harmless(notice)}`);
+      const files = includedScripts(includes);
+      assertShellCanRead(files, source.toml);
       types.push({ ...source, parts: await bundleFiles(includes) });
-      const files = [...includes.values()].map((path) => ({ path, isExecutable: true }));
       const warning = lineEndingsWarning(files);
       if (warning !== undefined) say(`blanket: warning: ${harmless(warning)}`);
     } catch (error) {

@@ -9,7 +9,11 @@ import { type BundlePart, bundleFiles } from "../../archive/bundle.ts";
 import { timetable } from "../../calendar/calendar.ts";
 import type { Upload } from "../../client/blobs.ts";
 import type { Client } from "../../client/client.ts";
-import { lineEndingsWarning } from "../../client/uploads/line-endings.ts";
+import {
+  assertShellCanRead,
+  includedScripts,
+  lineEndingsWarning,
+} from "../../client/uploads/line-endings.ts";
 import type { Placement } from "../../config/task-type/match-includes.ts";
 import { isMisnamed } from "../../config/task-type/type-file-name.ts";
 import { whyNotAType } from "../../config/task-type/type-format.ts";
@@ -49,7 +53,8 @@ export function readSource(path: string): TypeSource {
 export async function sendTypeFile(client: Client, path: string): Promise<TypeFile> {
   const source = checkedSource(path);
   const { includes, warnings } = await submittedIncludes(source);
-  const scripts = [...includes.values()].map((each) => ({ path: each, isExecutable: true }));
+  const scripts = includedScripts(includes);
+  assertShellCanRead(scripts, source.toml);
   sayWarnings([typeWarnings(source), warnings, lineEndingsWarning(scripts) ?? []].flat());
   const included = (await bundleFiles(includes)).map((part) => ({
     ...part,

@@ -105,7 +105,7 @@ export function uploadRequests(run: LongCall): UploadRequests {
         gpuMemory || gpuModel?.length ? { gpus: 1, ...given.resources } : given.resources;
       let task = given;
       return upload(
-        { ...options, files, key, task: { type, tags, resources } },
+        { ...options, files, key, command: commandOf(given), task: { type, tags, resources } },
         async () => [given],
         ({ http, uploads, signal }) => {
           // The key must stay the same if the uploads are sent again.
@@ -133,7 +133,7 @@ export function uploadRequests(run: LongCall): UploadRequests {
       ),
     setSchedule: (name, schedule, options = {}) =>
       upload(
-        options,
+        { ...options, command: commandOf(schedule.task) },
         async () => [schedule.task],
         ({ http, uploads }) => {
           const task = adding(schedule.task, uploads);
@@ -149,6 +149,11 @@ export function uploadRequests(run: LongCall): UploadRequests {
         return editSchedule(name, { ...edit, task } as ScheduleEdit);
       }),
   };
+}
+
+function commandOf({ environment }: Pick<NewTask, "environment">): string | undefined {
+  const command = environment?.["DEFAULT_COMMAND"];
+  return typeof command === "string" ? command : undefined;
 }
 
 function changedTask(id: string, changes: Declaring) {

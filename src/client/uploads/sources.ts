@@ -13,7 +13,12 @@ import type { Observer } from "../api/observer.ts";
 import type { Upload } from "../blobs.ts";
 import type { UploadFile } from "../multipart.ts";
 import { reportLeftOut } from "./left-out.ts";
-import { lineEndingsWarning, type LocalScript } from "./line-endings.ts";
+import {
+  assertShellCanRead,
+  lineEndingsWarning,
+  type LocalScript,
+  type SentScript,
+} from "./line-endings.ts";
 import {
   cannotUpload,
   type LocalFile,
@@ -57,6 +62,8 @@ export interface SourceOptions extends Observer {
   readonly gitignore?: boolean | undefined;
   /** Finds the patterns of the paths that the task names. Git's patterns do not apply to those. */
   readonly declared?: (() => Promise<readonly string[]>) | undefined;
+  /** The shell command that the files are for. */
+  readonly command?: string | undefined;
   /** Is told what will be sent, and when its listing began, in Unix milliseconds. */
   readonly onScanned?: ((sources: Sources, startedAt: number) => void) | undefined;
 }
@@ -67,7 +74,7 @@ export interface SourceOptions extends Observer {
  */
 export async function readSources(
   given: readonly UploadFile[],
-  { get, gitignore, declared: findDeclared, onNotice, onScanned }: SourceOptions = {},
+  { get, gitignore, declared: findDeclared, command, onNotice, onScanned }: SourceOptions = {},
 ): Promise<Sources> {
   const startedAt = Date.now();
   const paths = createUploadPaths();
@@ -113,7 +120,7 @@ export async function readSources(
   }
   reportLeftOut({ files, trees }, { gitignore, onNotice });
   const sources = { files, trees, declared };
-  warnOfLineEndings(sources, onNotice);
+  checkLineEndings(sources, { command, onNotice });
   onScanned?.(sources, startedAt);
   return sources;
 }
@@ -123,16 +130,22 @@ async function declaredFor(given: readonly UploadFile[], find: SourceOptions["de
   return find && given.some(({ path }) => statOf(path).isDirectory()) ? find() : [];
 }
 
-function warnOfLineEndings({ files, trees }: Sources, onNotice: Observer["onNotice"]): void {
+function checkLineEndings({ files, trees }: Sources, { command, onNotice }: SourceOptions): void {
+  const scripts = [...files, ...trees.flatMap(filesIn)];
+  if (command !== undefined) assertShellCanRead(scripts, command);
   if (onNotice === undefined) return;
-  const message = lineEndingsWarning([...files, ...trees.flatMap(filesIn)]);
+  const message = lineEndingsWarning(scripts);
   if (message !== undefined) onNotice({ kind: "warning", message });
 }
 
-function filesIn({ entries }: Sources["trees"][number]): readonly LocalScript[] {
+function filesIn({ entries, destination }: Sources["trees"][number]): readonly SentScript[] {
   return entries.flatMap((entry) =>
     entry.kind === "file" && entry.local
-      ? { path: entry.local.path, isExecutable: entry.isExecutable }
+      ? {
+          path: entry.local.path,
+          destination: posix.join(destination, entry.path),
+          isExecutable: entry.isExecutable,
+        }
       : [],
   );
 }

@@ -108,6 +108,21 @@ describe("scripts", () => {
     expect(localAccessOf(path, 0o644, "linux").isExecutable).toBe(false);
   });
 
+  test.each([
+    ["bash go.sh", true],
+    ["make && sh -e './go.sh' 1", true],
+    ["wc -c ./go.sh", false],
+    ["bash other/go.sh", false],
+    ["dos2unix go.sh; bash go.sh", false],
+  ])("a script with CRLF is refused for the command %j: %s", async (command, isRefused) => {
+    const path = await directoryWith({ "go.sh": "touch out\r\n" });
+    const code = await readSources([{ path, destination: "." }], { command }).then(
+      () => undefined,
+      (error) => error.code,
+    );
+    expect(code).toBe(isRefused ? "UPLOAD_INVALID" : undefined);
+  });
+
   test("one warning names those with CRLF or a BOM, in a directory or on their own", async () => {
     const scripts = { go: "#!/bin/sh\r\n", "lib.sh": "ls\r\n", marked: "\uFEFF#!/bin/sh\n" };
     const others = { "lf.sh": "ls\nprintf '\r\n'", "a.csv": "a,b\r\n" };

@@ -117,7 +117,10 @@ class Client(Session):
         def find_declared() -> list[str]:
             return declared_paths(self.request, fields, read_keys(type) if own else None)
 
-        uploads = uploads_of(sources_of(files), gitignore=gitignore, find_declared=find_declared)
+        command = str((fields.get("environment") or {}).get("DEFAULT_COMMAND", ""))
+        uploads = uploads_of(
+            sources_of(files), gitignore=gitignore, find_declared=find_declared, command=command
+        )
         for warning in warnings_of(uploads):
             self._warn_once(warning)
         sent = self._last_sent = sent_of(uploads, started_at, self._last_sent)

@@ -24,7 +24,7 @@ from ._links import inner_text, read_link, stays_inside
 from ._record import Record
 from ._selection import LeftOut, Scope, Verdict, left_out_text, top_scope
 from ._settle import Disks
-from ._windows import mode_of, warn_of_crlf, with_slashes
+from ._windows import check_line_endings, mode_of, with_slashes
 
 LocalPath = str | os.PathLike[str]
 # A mapping leads from the local path to the path in the task's directory.
@@ -120,6 +120,7 @@ def uploads_of(
     gitignore: bool | None = None,
     current: str = ".",
     find_declared: Callable[[], Sequence[str]] = list,
+    command: str = "",
 ) -> list[Upload]:
     """`undated` are modules, which need their built files. `current` is the user's directory."""
     sources = [*dated, *undated]
@@ -135,14 +136,17 @@ def uploads_of(
         *first, last = _tree_uploads(root, path, scan.run(rules), room)
         parts += [*first, replace(last, left_out=scan.unsent())]
     named = set(dated)
-    warn_of_crlf(
-        {
-            os.path.normpath(os.path.join(upload.local, entry.path)): entry.file_mode
-            for upload in parts + singles
-            for entry in upload.entries
-            if entry.file_mode and (upload.local, upload.path) in named
-        }
-    )
+    regular = [
+        (
+            os.path.normpath(os.path.join(upload.local, entry.path)),
+            posixpath.normpath(posixpath.join(upload.path, entry.path)),
+            entry.file_mode,
+        )
+        for upload in parts + singles
+        for entry in upload.entries
+        if entry.file_mode and (upload.local, upload.path) in named
+    ]
+    check_line_endings(regular, command)
     # The later upload wins, so a single file overrides the same path in a directory.
     return [one if (one.local, one.path) in named else one.undated() for one in parts + singles]
 

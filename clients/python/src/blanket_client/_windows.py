@@ -1,16 +1,22 @@
 """What differs if the caller is on Windows, while the nodes are on Linux."""
 
 import os
+import posixpath
 import re
 from codecs import BOM_UTF8
 from contextlib import suppress
 from pathlib import Path
 
-from ._errors import log
+from ._errors import BlanketError, log
 
 # Enough for the first line of a script.
 START_BYTES = 1024
 NAMED_MAX = 3
+# `bash go.sh` or `source go.sh`. Follows `client/uploads/line-endings.ts`.
+SHELL_CALL = re.compile(
+    r"""(?:^|[\n;&|("'])[ \t]*(?:(?:ba|da|z)?sh|source|\.) +(?:-\w+ +)*["']?([\w./-]+)"""
+)
+CONVERSION = re.compile(r"dos2unix|\\r")
 
 
 def with_slashes(path: str | os.PathLike[str]) -> str:
@@ -32,17 +38,24 @@ def make_writable(path: Path) -> None:
             path.chmod(0o666)
 
 
-def warn_of_crlf(modes: dict[str, int]) -> None:
-    """Takes the modes of regular files by their paths, and reads those that may be scripts."""
-    paths = [path for path, mode in modes.items() if _is_windows_script(path, mode)]
-    if paths:
-        more = f" and {len(paths) - NAMED_MAX} more" if len(paths) > NAMED_MAX else ""
-        subject = f"{', '.join(paths[:NAMED_MAX])}{more} {'has' if len(paths) == 1 else 'have'}"
-        log.warning(
-            "%s Windows line endings (CRLF) or a BOM, which break a script on Linux; "
-            "save scripts as UTF-8 with LF",
-            subject,
-        )
+def check_line_endings(files: list[tuple[str, str, int]], command: str) -> None:
+    """Takes the local path, the destination and the mode of each regular file."""
+    scripts = {path: place for path, place, mode in files if _is_windows_script(path, mode)}
+    called = [] if CONVERSION.search(command) else SHELL_CALL.findall(command)
+    places = set(map(posixpath.normpath, called))
+    if refused := [path for path, place in scripts.items() if place in places]:
+        raise BlanketError(_describe_crlf(refused), "UPLOAD_INVALID")
+    if scripts:
+        log.warning("%s", _describe_crlf(list(scripts)))
+
+
+def _describe_crlf(paths: list[str]) -> str:
+    more = f" and {len(paths) - NAMED_MAX} more" if len(paths) > NAMED_MAX else ""
+    subject = f"{', '.join(paths[:NAMED_MAX])}{more} {'has' if len(paths) == 1 else 'have'}"
+    return (
+        f"{subject} Windows line endings (CRLF) or a BOM, which break a script on Linux; "
+        "save scripts as UTF-8 with LF"
+    )
 
 
 def _is_windows_script(path: str, mode: int) -> bool:
