@@ -74,6 +74,8 @@ export async function submitAndReport(
   read?: EachFile,
 ): Promise<void> {
   await checkReportFlags(flags);
+  const { type, environment } = given;
+  await checkUploads(client, async () => ({ type, environment, files: [] }), flags);
   const watched =
     flags.get !== undefined &&
     (await import("../results/origins.ts")).watchUploads(flags.get, readGitignore(flags));
@@ -86,10 +88,7 @@ export async function submitAndReport(
     const { runAttached } = await import("../enter/run-attached.ts");
     return runAttached(client, flags, {
       submit: (fields) => submit({ ...fields, ...task }, []),
-      async warn(submitted, isExplained) {
-        tellWarnings(submitted, isExplained);
-        await checkUploads(client, submitted.task, tell);
-      },
+      warn: tellWarnings,
       download: (ended) => download(client, ended, tell),
     });
   }
@@ -148,7 +147,6 @@ export async function reportSubmitted(
   tell: Tell & UploadFlags,
 ): Promise<void> {
   tellWarnings(submitted, true);
-  await checkUploads(client, submitted.task, tell);
   if (tell.follow === true) await follow(client, submitted, tell);
   else if (tell.wait === true || tell.get !== undefined) await wait(client, submitted, tell);
   else if (tell.json === true)

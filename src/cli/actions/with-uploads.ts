@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 
 import type { Client } from "../../client/client.ts";
+import type { RetryChanges } from "../../client/edit.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import type { UploadOptions } from "../../client/uploads/send-uploads.ts";
 import { readUploads } from "../../client/uploads/upload-word.ts";
@@ -14,6 +15,7 @@ import { usage } from "../flags/read-flag.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
 import { rememberUploads, sentDocuments } from "../type-file/resend.ts";
+import type { UploadTarget } from "../uploads/misplaced.ts";
 import { type TerminalObserver, observed } from "./transfer-progress.ts";
 
 export type UploadFlags = Pick<UploadOptions, "get" | "gitignore" | "sent" | "onScanned"> & {
@@ -27,16 +29,35 @@ export function readGitignore({ gitignore, "no-gitignore": isOff }: UploadFlags)
   return isOff ? false : gitignore || undefined;
 }
 
-/** Warns if `-f` seems meant to replace a file of the task, but does not. */
+/** Refuses a `-f` that seems meant to replace a file of the task, but would not. */
 export async function checkUploads(
   client: Client,
+  findTask: () => Promise<UploadTarget>,
+  { file }: Pick<UploadFlags, "file">,
+): Promise<void> {
+  if (file === undefined) return;
+  const { refuseMisplaced } = await import("../uploads/misplaced.ts");
+  await refuseMisplaced(client, await findTask(), file);
+}
+
+/** The stored task, without the files that `changes` removes. */
+export async function changedTarget(
+  client: Client,
+  id: string,
+  changes: Pick<RetryChanges, "files" | "environment">,
+): Promise<UploadTarget> {
+  const { type, files, defaultEnv } = await client.task(id);
+  const kept = files.filter(({ path }) => changes.files?.[path] !== null);
+  return { type, files: kept, environment: [defaultEnv, changes.environment] };
+}
+
+export async function warnOfLeftovers(
   task: TaskView | undefined,
   { file }: Pick<UploadFlags, "file">,
 ): Promise<void> {
   if (task === undefined || file === undefined) return;
-  const { misplacedUploads } = await import("../uploads/misplaced.ts");
-  for (const warning of await misplacedUploads(client, task, file))
-    say(`blanket: warning: ${harmless(warning)}`);
+  const { leftovers } = await import("../uploads/misplaced.ts");
+  for (const warning of leftovers(task, file)) say(`blanket: warning: ${harmless(warning)}`);
 }
 
 /** Calls `send` with what `-f` and `--stdin` name, and `extra`. */

@@ -6,7 +6,12 @@ import { limitWarnings } from "../../present/timeout.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
-import { checkUploads, withUploads } from "../actions/with-uploads.ts";
+import {
+  changedTarget,
+  checkUploads,
+  warnOfLeftovers,
+  withUploads,
+} from "../actions/with-uploads.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { readEnvFiles } from "../flags/env-file.ts";
@@ -86,6 +91,7 @@ export class Edit extends Command {
     const changes = readChanges(flags);
 
     const id = await resolveId(client, args.id);
+    await checkUploads(client, () => changedTarget(client, id, changes), flags);
     const isByHand = Object.keys(changes).length === 0 && !flags.file && !flags["env-file"];
     const sent = flags.file && (await replacementIn(client, await client.task(id), flags.file));
     const edit = { ...changes, ...(sent?.file && { uploads: sent.file.fields.uploads }) };
@@ -94,7 +100,7 @@ export class Edit extends Command {
       : await withUploads({ ...flags, file: sent?.words }, (files, options) =>
           client.editTask(id, edit, { ...options, files }),
         );
-    await checkUploads(client, task, flags);
+    await warnOfLeftovers(task, flags);
     if (changes.preemptible === false) sayWarnings(limitWarnings([task]));
     const done = task.state === "RUNNING" && task.group === null ? ", with the change" : "";
     await print(flags.json ? asJson(task) : `${taskSentence(task, Date.now())}${done}\n`);

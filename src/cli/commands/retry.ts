@@ -8,7 +8,12 @@ import { limitWarnings } from "../../present/timeout.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { followToEnd } from "../actions/submit.ts";
 import { idsArgument } from "../actions/task-ids.ts";
-import { checkUploads, withUploads } from "../actions/with-uploads.ts";
+import {
+  changedTarget,
+  checkUploads,
+  warnOfLeftovers,
+  withUploads,
+} from "../actions/with-uploads.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
@@ -108,7 +113,7 @@ export class Retry extends Command {
     if (flags.timeout === undefined && !dryRun) sayWarnings(limitWarnings(tasks));
     if (!flags.fresh && !quiet && !json) await sayResumed(client, tasks, dryRun);
     await saySkipped(client, tasks, args.id, flags);
-    await checkUploads(client, tasks[0], flags);
+    await warnOfLeftovers(tasks[0], flags);
     await awaitEnds(client, tasks, flags);
   }
 }
@@ -150,13 +155,14 @@ async function retryAll(
       : undefined,
     preview: previewOf(fromFile, changes),
     async change(client, id) {
+      await checkUploads(client, () => changedTarget(client, id, changes), flags);
       const { task, steps } = await client
         .retryWith(id, await fromFile.changesFor(id, changes))
         .catch(async (error: unknown) => {
           if (!hasCode(error, "TRANSITION_ILLEGAL")) throw error;
-          // A misplaced upload or an unsent edit is a likely reason why nothing has changed.
+          // A leftover upload or an unsent edit is a likely reason why nothing has changed.
           const original = await client.task(id);
-          await checkUploads(client, original, flags);
+          await warnOfLeftovers(original, flags);
           if (original.state === "SUCCESS") fromFile.sayIfUnchanged([original]);
           throw error;
         });

@@ -23,7 +23,7 @@ import { explainsWait } from "./waiting.ts";
 interface Steps {
   submit(fields: Partial<NewTask>): Promise<SubmittedTask>;
   /** `isExplained` means that the caller will be told why the task waits. */
-  warn(submitted: SubmittedTask, isExplained: boolean): Promise<void>;
+  warn(submitted: SubmittedTask, isExplained: boolean): void;
   download(ended: TaskView): Promise<void>;
 }
 
@@ -51,7 +51,7 @@ export async function runAttached(
   });
   const signal = early ?? stopSignal();
   try {
-    await warn(submitted, explainsWait(submitted.task));
+    warn(submitted, explainsWait(submitted.task));
     const ended = await attachOwn(client, submitted.task, signal);
     if (ended === undefined) return;
     await download(ended);

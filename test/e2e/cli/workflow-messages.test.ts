@@ -48,23 +48,24 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("a retry warns about a file that misses its directory, and its advice works", async () => {
+test("a retry refuses a file that misses its directory, and its advice works", async () => {
   const id = await cli.submitted("checked", "-f", join(directory, "data"));
   await node.reaches(id, "ERROR");
   const path = join(directory, "data/m 5.txt");
   writeFileSync(path, "good");
   const missed = await cli.blanket("retry", id, "-f", path, "--wait");
-  expect(missed.err).toContain(`-f '${path}:data/m 5.txt'?`);
+  expect(missed.code).not.toBe(0);
+  expect(missed.err).toContain(`-f '${path}:data/m 5.txt' to replace it`);
   const replaced = await cli.blanket("retry", id, "-f", `${path}:data/m 5.txt`, "--wait");
   expect(replaced.code).toBe(0);
   expect(replaced.err).not.toContain("warning");
 });
 
-test("submit warns about a sheet that no step reads", async () => {
+test("submit refuses a sheet that no step reads", async () => {
   const path = join(directory, "my.csv");
   const { code, err } = await cli.blanket("submit", "samples_example", "-f", path);
-  expect(code).toBe(0);
-  expect(err).toContain(`did you mean -f ${path}:samples.csv?`);
+  expect(code).toBe(2);
+  expect(err).toContain(`pass -f ${path}:samples.csv to replace it`);
 });
 
 test("the shipped pipeline takes a sheet that has only the columns of 0.3.0", async () => {

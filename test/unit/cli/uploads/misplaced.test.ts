@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
 
-import { misplacedUploads } from "../../../../src/cli/uploads/misplaced.ts";
+import { leftovers, refuseMisplaced } from "../../../../src/cli/uploads/misplaced.ts";
 import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
-import type { GroupView } from "../../../../src/core/task/group-view.ts";
 import { shownTask } from "../../../support/shown.ts";
 
-/** The flags that the warnings suggest. A path that ends in a slash is a directory. */
+/** The flag that a refusal suggests. A path that ends in a slash is a directory. */
 async function advice(words: string[], paths: string[], steps: object = {}) {
   const files = paths.map((path) => ({
     path: path.replace(/\/$/, ""),
@@ -13,14 +12,17 @@ async function advice(words: string[], paths: string[], steps: object = {}) {
     sizeBytes: 0,
     ...(path.endsWith("/") && { unpack: true as const }),
   }));
-  const task = shownTask({ files, group: {} as GroupView, defaultEnv: { REF: "named.csv" } });
+  const task = { type: "flow", files, environment: { REF: "named.csv" } };
   const taskType = async () => ({ steps }) as TaskTypeView;
-  const warnings = await misplacedUploads({ taskType }, task, words);
-  return warnings.map((warning) => /did you mean -f (.*)\?$/.exec(warning)?.[1]);
+  return refuseMisplaced({ taskType }, task, words).then(
+    () => [],
+    ({ details }) => [`${details.path}:${details.meant}`],
+  );
 }
 
 test.each<[string, string[], string[]]>([
-  ["data/a.txt", ["data/", "a.txt"], ["data/a.txt:data/a.txt"]],
+  ["data/a.txt", ["data/"], ["data/a.txt:data/a.txt"]],
+  ["data/a.txt", ["data/", "a.txt"], []],
   ["/home/me/data/sub/a.txt", ["data/"], ["/home/me/data/sub/a.txt:data/sub/a.txt"]],
   ["./data/a.txt", ["./"], ["./data/a.txt:data/a.txt"]],
   ["a.txt", ["in/a.txt"], ["a.txt:in/a.txt"]],
@@ -50,7 +52,7 @@ test.each<[string[], string[]]>([
   expect(await advice(words, [], steps)).toEqual(expected);
 });
 
-test("a directory that is uploaded again names the single upload that outlives it", async () => {
+test("a directory that is uploaded again names the single upload that outlives it", () => {
   const task = shownTask({
     files: ["docs/gone.md", "docs/files.md", "other.md"].map((path) => ({
       path,
@@ -58,7 +60,5 @@ test("a directory that is uploaded again names the single upload that outlives i
       sizeBytes: 0,
     })),
   });
-  expect(await misplacedUploads({}, task, ["docs"])).toEqual([
-    expect.stringContaining("--rm-file docs/gone.md"),
-  ]);
+  expect(leftovers(task, ["docs"])).toEqual([expect.stringContaining("--rm-file docs/gone.md")]);
 });
