@@ -125,14 +125,18 @@ test("a task that printed nothing or never started has lost no log", async () =>
     silent: 'command = "true"',
     cleared: `command = 'rm -rf "$PWD"'`,
     skipped: 'command = "echo hello"\ncreates = "/"',
-    unstarted: 'command = "echo hello"\ntags = ["absent"]\nexpires = "1s"',
+    failed: 'command = "exit 1"',
   };
   const tables = Object.entries(steps).map(([name, keys]) => `[steps.${name}]\n${keys}\n`);
   writeFileSync(file, tables.join(""));
   const id = (await cli.output("submit", "-q", file)).trim();
   await cli.blanket("wait", id);
-  for (const name of Object.keys(steps)) {
-    expect(await cli.output("logs", `${id}/${name}`)).toBe("");
-    expect(await shownLosses(`${id}/${name}`)).toBeUndefined();
+  const members = await (await fetch(`${node.url}/task/?parent=${id}`)).json();
+  expect(members).toHaveLength(tables.length);
+  const waiting = await node.submit({ ...bashTask("echo hello"), tags: ["absent"] });
+  await cli.output("cancel", waiting.id);
+  for (const task of [...members, waiting]) {
+    expect(await cli.blanket("logs", task.id)).toMatchObject({ code: 0, out: "" });
+    expect(await shownLosses(task.id)).toBeUndefined();
   }
 });

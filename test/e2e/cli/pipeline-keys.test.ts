@@ -110,7 +110,7 @@ test("steps with uses get one version of a node's included file, and a retry see
   );
   expect(out).toContain("R=old");
   const plan = await cli.output("retry", "edited", "--dry-run");
-  expect(plan).toMatch(/rerun 1 of 3.*Changed for say: the file say\.sh/s);
+  expect(plan).toMatch(/rerun 2 of 3.*keep +edit.*Changed for say, loose: the file say\.sh/s);
 });
 
 test("a retry sees the edit of a node's included file in a step without uses", async () => {
