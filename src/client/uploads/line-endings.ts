@@ -15,7 +15,7 @@ export interface SentScript extends LocalScript {
   readonly destination: string;
 }
 
-/** `bash go.sh` or `source go.sh`; `./go.sh` fails by itself. Python's `_windows.py` has the same pattern. */
+/** `bash go.sh` or `source go.sh`. Python's `_windows.py` has the same pattern. */
 const shellCall = /(?:^|[\n;&|("'])[ \t]*(?:(?:ba|da|z)?sh|source|\.) +(?:-\w+ +)*["']?([\w./-]+)/g;
 const conversion = /dos2unix|\\r/;
 

@@ -1,13 +1,7 @@
 import { closeSync, openSync, readSync, statfsSync, unlinkSync, writeSync } from "node:fs";
 
 import { limits } from "../../core/limits.ts";
-import {
-  defaultLogBytesMax,
-  headBytes,
-  holeFor,
-  type LogHole,
-  shareBeside,
-} from "../../core/log/hole.ts";
+import { defaultLogBytesMax, headBytes, holeFor, shareBeside } from "../../core/log/hole.ts";
 import { createMasker } from "../../core/log/masker.ts";
 import { holeLine } from "../../core/log/rest.ts";
 import { afterTokenAt, rangeAround, tokenBytesMax } from "../../core/log/task-token.ts";
@@ -93,30 +87,16 @@ function createLog(
   }
 
   function writeRest(allowedBytes: number): Cut | undefined {
-    const hole = holeOf(allowedBytes);
-    copyFromRing(liveBytes(), hole?.from ?? size);
+    let hole = holeFor(size, undefined, allowedBytes);
+    // The lost bytes may have had the start of a token.
+    if (lostTo > 0)
+      hole = { from: liveBytes(), to: Math.max(lostTo + tokenBytesMax, hole?.to ?? 0) };
+    hole &&= { ...hole, to: afterToken(ring, hole.to, size) };
+    copyOut(ring, target, liveBytes(), hole?.from ?? size);
     if (hole === undefined) return undefined;
     const lineBytes = writeAll(target, holeLine(hole));
-    copyFromRing(hole.to, size);
+    copyOut(ring, target, hole.to, size);
     return [hole.from, hole.to, lineBytes];
-  }
-
-  function holeOf(allowedBytes: number): LogHole | undefined {
-    const hole = holeFor(size, undefined, allowedBytes);
-    if (lostTo === 0) return hole && { ...hole, to: afterToken(hole.to) };
-    // The lost bytes may have had the start of a token.
-    const to = Math.min(size, Math.max(lostTo + tokenBytesMax, hole?.to ?? 0));
-    return { from: liveBytes(), to: to === size ? to : afterToken(to) };
-  }
-
-  function afterToken(offset: number): number {
-    const [from, to] = rangeAround(offset);
-    const parts = Array.from(ring.read(from, Math.min(to, size)), (part) => Buffer.from(part));
-    return afterTokenAt(offset, Buffer.concat(parts));
-  }
-
-  function copyFromRing(from: number, to: number): void {
-    for (const part of ring.read(from, to)) writeAll(target, part);
   }
 
   return {
@@ -143,6 +123,20 @@ function createLog(
       return cut;
     },
   };
+}
+
+type Ring = ReturnType<typeof createRing>;
+
+/** As `afterTokenAt`, and at most `size`. */
+function afterToken(ring: Ring, offset: number, size: number): number {
+  if (offset >= size) return size;
+  const [from, to] = rangeAround(offset);
+  const parts = Array.from(ring.read(from, Math.min(to, size)), (part) => Buffer.from(part));
+  return afterTokenAt(offset, Buffer.concat(parts));
+}
+
+function copyOut(ring: Ring, target: number, from: number, to: number): void {
+  for (const part of ring.read(from, to)) writeAll(target, part);
 }
 
 /** An unlinked file of at most `limit()`. It keeps a log's head, and the rest of it is a ring. */
