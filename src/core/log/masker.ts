@@ -119,7 +119,7 @@ export function formsToMask(value: string): readonly string[] {
   return [...new Set([...forms, ...unquoted, ...encoded, ...keys])];
 }
 
-/** Encoders differ in the characters that they keep, and in how they write a space. */
+/** Encoders differ in the characters that they keep, in their case, and in how they write a space. */
 function urlForms(value: string): readonly string[] {
   const ofJavaScript = encodeURIComponent(value.toWellFormed());
   const strict = ofJavaScript.replaceAll(
@@ -129,7 +129,8 @@ function urlForms(value: string): readonly string[] {
   const ofPython = strict.replaceAll("%2F", "/");
   const inQuery = strict.replaceAll("%20", "+");
   const ofJava = inQuery.replaceAll("%2A", "*").replaceAll("~", "%7E");
-  return [ofJavaScript, strict, ofPython, inQuery, ofJava];
+  const ofCurl = inQuery.replaceAll(/%../g, (escape) => escape.toLowerCase());
+  return [ofJavaScript, strict, ofPython, inQuery, ofJava, ofCurl];
 }
 
 /** A shorter form would occur in other base64 by chance. */

@@ -143,6 +143,7 @@ test("a secret is masked in a URL, however it is encoded", () => {
     "XYZZY/%C3%A9%20b%2A~%28c%29%2B%40",
     "XYZZY%2F%C3%A9%20b%2A~%28c%29%2B%40",
     "XYZZY%2F%C3%A9+b%2A~%28c%29%2B%40",
+    "XYZZY%2f%c3%a9+b%2a~%28c%29%2b%40",
   ];
   for (const url of urls) expect(maskText(`?key=${url}&`, formsToMask(value))).toBe("?key=***&");
 });
