@@ -119,7 +119,7 @@ export function formsToMask(value: string): readonly string[] {
   return [...new Set([...forms, ...unquoted, ...encoded, ...keys])];
 }
 
-/** Encoders differ in the characters that they keep, in their case, and in how they write a space. */
+/** Encoders differ in the characters that they keep, in case, and in how they write a space. */
 function urlForms(value: string): readonly string[] {
   const ofJavaScript = encodeURIComponent(value.toWellFormed());
   const strict = ofJavaScript.replaceAll(
