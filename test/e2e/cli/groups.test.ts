@@ -42,7 +42,9 @@ test("an array reports its failure, and keeps its order after a retry", async ()
     line,
   );
   expect(first.code).toBe(1);
-  expect(first.err).toMatch(/3 members: 2 succeeded, 1 failed.*\n {2}2: .*exit 1\n.*blanket retry/);
+  expect(first.err).toMatch(
+    /3 members: 2 succeeded, 1 failed.*\n {2}2: .*exit 1: \[ failed on line 1.*\n.*blanket retry/,
+  );
   expect(await cli.output("ps")).toMatch(/^ID.*\n.*ERROR.*sweep \(3\)\n1 ended/);
 
   writeFileSync(mended, "");

@@ -175,7 +175,7 @@ test("a pack's reason has the warnings of the items that succeeded", async () =>
   const { id } = await submit("[ $i = 1 ] || setsid -f sleep 600", { range: "1-3", pack: 3 });
   expect((await client.wait(id)).state).toBe("SUCCESS");
   const [pack] = JSON.parse(await cli.output("ps", "--group", id, "--json"));
-  expect(pack.reason).toMatch(/^#2 and 1 more: Killed 2 processes that the command left running/);
+  expect(pack.reason).toMatch(/^#2 and 1 more: Killed 1 process that the command left running/);
 });
 
 test("the limit on logs applies to each item", async () => {

@@ -7,7 +7,7 @@ const secret = "hunter2";
 const environment = { DB_PASSWORD: secret };
 const step = (keys: string) => `[steps.a]\ncommand = "a"\n${keys}`;
 const matrix = { kind: "matrix", axes: [{ name: "DB_PASSWORD", values: [secret] }] };
-const table = { kind: "file", path: "blanket-items.csv" };
+const table = { kind: "file", path: "items.csv" };
 const wired = `environment.default = [{ name = "DSN", value = "me/{{.DB_PASSWORD}}" }]`;
 
 it.each<[string, string, object]>([
@@ -27,7 +27,7 @@ it.each<[string, string, object]>([
   ["a matrix of runs", step(`approve = "Use {{.BLANKET_ITEM}}?"`), { array: { items: matrix } }],
   ["a table of runs", step(""), { array: { items: table } }],
   ["a step's matrix", step(`matrix = { DB_PASSWORD = ["${secret}"] }`), {}],
-  ["a sheet", step(`each = { file = "blanket-items.csv" }`), {}],
+  ["a sheet", step(`each = { file = "items.csv" }`), {}],
   ["`as`", step(`each = ["${secret}"]\nas = "DB_PASSWORD"`), {}],
   [
     "the words of a variable",
@@ -44,7 +44,7 @@ it.each<[string, string, object]>([
 ])("stays masked in %s", async (name, toml, fields) => {
   const cluster = await startGroupCluster(["rabbit"]);
   cluster.script["a"] = { runMs: 8_000, exits: [1] };
-  const files = [await cluster.upload("blanket-items.csv", `DB_PASSWORD,N\n${secret},1\n`)];
+  const files = [await cluster.upload("items.csv", `DB_PASSWORD,N\n${secret},1\n`)];
   const { id } = await cluster.workflow(toml, { ...fields, files });
   for (let look = 0; look < 4; look += 1) {
     await cluster.pass(5_000);
@@ -81,7 +81,7 @@ it("shows the rest of an item", async () => {
 
 it("does not serve the items or the plan of a group as uploads", async () => {
   const cluster = await startGroupCluster(["rabbit"]);
-  const files = [await cluster.upload("blanket-items.csv", `DB_PASSWORD,N\n${secret},1\n`)];
+  const files = [await cluster.upload("items.csv", `DB_PASSWORD,N\n${secret},1\n`)];
   const { id } = await cluster.workflow(step(""), { array: { items: table }, files });
   const read = (path: string) => cluster.at((control) => control.taskFile(id, path));
   const error = await read(".blanket/items").catch((caught) => caught);
