@@ -34,14 +34,25 @@ function hasHeader([header = "", ...rows]: readonly string[]): boolean {
 }
 
 /**
- * The heading that stands for a first row which may be an item, and would never run. The row is a
- * header only if one of its columns is among the `used` names.
+ * The heading that makes the first row look like an item, which would never run: it is the only
+ * one, or has the shape of the value below it. The row is a header if a `used` name is in it.
  */
-export function doubtedHeading(
-  { headings }: Pick<ItemTable, "headings">,
-  used: readonly string[],
-): Heading | undefined {
-  return headings.some(({ name }) => used.includes(name)) ? undefined : headings[0];
+export function doubtedHeading(table: ItemTable, used: readonly string[]): Heading | undefined {
+  const { headings } = table;
+  if (headings.some(({ name }) => used.includes(name))) return undefined;
+  const below = table.count > 0 ? table.at(0).variables : undefined;
+  return headings.find(({ name, cell }) => {
+    const shape = shapeOf(cell);
+    return headings.length === 1 || (shape && shape === shapeOf(below?.[name] ?? cell));
+  });
+}
+
+/** The kind of value that a cell has, or undefined for plain text. */
+function shapeOf(cell: string): string | undefined {
+  if (/^-?[\d.]+$/.test(cell)) return "number";
+  if (/^\S*\/\S+$/.test(cell)) return "path";
+  const extension = /\.[a-z]\w{0,4}$/i.exec(cell)?.[0];
+  return extension ?? (/\d/.test(cell) ? cell.replaceAll(/\d+/g, "0") : undefined);
 }
 
 export function describeDoubt({ cell }: Heading, fileName: string): string {

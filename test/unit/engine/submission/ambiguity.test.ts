@@ -52,18 +52,18 @@ it.each([
   await workflow(toml("echo $BLANKET_ITEM $liver"), { files });
 });
 
-it("refuses a table of several plain words, unless a column is named", async () => {
+it("refuses a table whose first row looks like the others, unless a column is named", async () => {
   const { apply, submit, upload } = await start();
-  const files = [await upload("s.csv", "liver,left\nheart,right\n")];
+  const files = [await upload("s.csv", "s1,left\ns2,right\n")];
   const array = { items: { kind: "file", path: "s.csv" } };
   await apply("bash_task", 'command = "a"');
-  const doubt = refusal("FIELD_INVALID", "# $liver");
+  const doubt = refusal("FIELD_INVALID", "# $s1");
   await expect(submit({ type: "bash_task", array, files })).rejects.toMatchObject(doubt);
   const toml = (command: string) => `steps.a = { command = '${command}', each.file = "s.csv" }`;
   const send = async (command: string) =>
     submit({ type: "./f.toml", files: [...files, await upload(submittedFilePath, toml(command))] });
   await expect(send("python a.py")).rejects.toMatchObject(doubt);
-  await send("python a.py # $liver");
+  await send("python a.py # $s1");
 });
 
 it.each([
@@ -71,7 +71,7 @@ it.each([
   ["of a nested run", "", '{ file = "s.csv" }'],
 ])("fails a step whose table %s may have no header", async (_case, above, each) => {
   const { script, apply, workflow, upload, ended, at, runs, members } = await start();
-  const text = "liver,left\nheart,right\n";
+  const text = "s1,left\ns2,right\n";
   script.list = { files: { "s.csv": text } };
   const inner = (command: string) =>
     `${above}\nsteps.a = { command = '${command}', each = ${each} }`;
@@ -82,7 +82,7 @@ it.each([
   const steps = await at((control) => control.steps(nested.id));
   expect(JSON.stringify(steps)).toContain("the first row of s.csv");
   expect(runs.filter(({ label }) => label !== "list")).toEqual([]);
-  await apply("inner", inner("a $BLANKET_ITEM # $liver"));
+  await apply("inner", inner("a $BLANKET_ITEM # $s1"));
   await at((control) => control.retry(run.id, "test"));
   expect(await ended(run)).toMatchObject({ state: "SUCCESS" });
 });
