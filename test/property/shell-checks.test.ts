@@ -3,7 +3,7 @@
  * Method: random scripts run in real bash, with and without them.
  */
 import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
@@ -70,12 +70,10 @@ test("a script prints the same, and fails if one of its commands does", async ()
     fc.property(script, fc.boolean(), ({ text, fails }, isRun) => {
       const [command, given] = isRun ? [evalCommand, { DEFAULT_COMMAND: text }] : [text, {}];
       const { command: checked, variables } = withChecks(command, given, false);
-      writeFileSync(`${directory}/${failureName}`, "");
+      rmSync(`${directory}/${failureName}`, { force: true });
       const { output, status } = run(checked, { ...given, ...variables });
       expect(output).toEqual(run(command, given).output);
-      expect(status !== 0 || readFileSync(`${directory}/${failureName}`, "utf8") !== "").toBe(
-        fails,
-      );
+      expect(status !== 0 || existsSync(`${directory}/${failureName}`)).toBe(fails);
     }),
     { numRuns: Math.ceil(Number(process.env["BLANKET_RUNS"] ?? 300) / 5) },
   );

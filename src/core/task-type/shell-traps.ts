@@ -173,7 +173,7 @@ blanket_step() {
 }
 blanket_exit() {
   blanket_failure=
-  [[ ! -s $blanket_file ]] || : >|"$blanket_file" || :
+  [[ ! -e $blanket_file ]] || command -p rm -f "$blanket_file" || :
   ((!blanket_forks)) || blanket_settle
   blanket_over=1
 }`;

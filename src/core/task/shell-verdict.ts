@@ -19,11 +19,18 @@ export interface LiveFailure {
 /** A report has one short line, unless several subshells have failed at once. */
 export const failureBytesMax = 1_024;
 
-/** Undefined if the report is empty. It names no argument, because alerts quote reasons. */
-export function readFailure(report: string): ShellFailure | undefined {
+/** On a full disk, the shell can create its report, but not write it. */
+export const unwrittenFailure: ShellFailure = {
+  cause: "exit-code",
+  text: "a command of its script failed, and the disk had no room to say which",
+  exitCode: 1,
+};
+
+/** It names no argument, because alerts quote reasons. */
+export function readFailure(report: string): ShellFailure {
   const [, code, line = "", command = ""] =
     /^(jobs|\d{1,3}) (\d{1,9})(?: (.*))?/.exec(report) ?? [];
-  if (code === undefined) return undefined;
+  if (code === undefined) return unwrittenFailure;
   const program = splitScript(command).calls[0]?.program;
   if (code === "jobs") return backgroundJobs(program === undefined ? [] : [program]);
   const what = describe(line, command, program);

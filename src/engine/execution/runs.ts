@@ -7,6 +7,7 @@ import { boundedTimeout } from "../../core/spec/timeout-max.ts";
 import { attemptKey, type JournalStarting, type RunEnd } from "../../core/store/journal.ts";
 import { withoutVariables } from "../../core/stream/shell-variables.ts";
 import type { RunSeen } from "../../core/task/recovery.ts";
+import { unwrittenFailure } from "../../core/task/shell-verdict.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { DriverTraits } from "../../ports/driver.ts";
 import type { RunRequest } from "../../ports/runner.ts";
@@ -237,7 +238,8 @@ function createBoard(
       const failure = await readShellFailure(ports, id, attempt).catch((error: unknown) =>
         ports.log.debug("could not read a shell's report", { task: id, error }),
       );
-      return failure ? { attempt, text: failure.text } : undefined;
+      // The shell may be about to write it.
+      return failure && failure !== unwrittenFailure ? { attempt, text: failure.text } : undefined;
     },
     packs: () =>
       launched().flatMap((run) => {

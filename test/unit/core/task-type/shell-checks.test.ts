@@ -34,7 +34,8 @@ async function run(command, variables, { shell = "bash", hasDirectory = true } =
   const read = (name) =>
     existsSync(`${root}/${name}`) ? readFileSync(`${root}/${name}`, "utf8") : "";
   const end = { kind: exitCode === 0 ? "success" : "error", exitCode };
-  const outcome = withFailure(end, readFailure(read(failureName)));
+  const hasReport = existsSync(`${root}/${failureName}`);
+  const outcome = withFailure(end, hasReport ? readFailure(read(failureName)) : undefined);
   const output = { stdout: read("stdout"), stderr: read("stderr") };
   await once(spawn("sh", ["-c", `kill -9 -${child.pid}`], { stdio: "ignore" }), "exit");
   await rm(root, { recursive: true });
@@ -216,6 +217,11 @@ describe.concurrent("the checks", () => {
   }) => {
     const { outcome } = await runChecked(`false; rm ../${failureName}`);
     expect(outcome.reason).toContain("false failed on line 1");
+  });
+
+  test("fail a script whose subshell had no room to write its report", async ({ expect }) => {
+    const { outcome } = await runChecked("(trap '' XFSZ; ulimit -f 0; false; true); echo b");
+    expect(outcome).toMatchObject({ kind: "error", reason: expect.stringContaining("no room") });
   });
 
   test("tell an external worker by the exit code and the log", async ({ expect }) => {
