@@ -133,7 +133,9 @@ describe.each(hasCgroupV1 ? ["cgroup1", "polling"] : ["polling"])("with %s", (me
     await begin(method);
     const told = `${keeper.directoryOf("shell")}/told`;
     const twice = `${hog}; until [ -e ${told} ]; do sleep 0.05; done; ${hog}`;
-    run("shell", `${fifo}; sleep 600 & ${twice}; kill $! && wait; echo alive`, continuing);
+    // If it still needed memory at the first kill, the kernel would kill a second process.
+    const bystander = "sleep 600 & until grep -q '(sleep) S' /proc/$!/stat; do :; done";
+    run("shell", `${fifo}; ${bystander}; ${twice}; kill $! && wait; echo alive`, continuing);
     await daemon.startOf("shell");
     await eventually("it tells the user", () => keeper.output("shell", "stderr").match(notice));
     writeFileSync(told, "");
