@@ -141,8 +141,10 @@ async function expectSameConfig(environment: Readonly<Record<string, string>>): 
     return { ...config, typeDirectories };
   };
   const [before, after] = await Promise.all([resolve(release), resolve(current)]);
-  const hasNewDefault = before.sources["localAccess"] === "default";
-  expect(after).toMatchObject({ ...before, ...(hasNewDefault && { localAccess: "owner" }) });
+  // The changelog lists these.
+  const newDefaults = Object.entries({ localAccess: "owner", logBytesMax: 0 });
+  const changed = newDefaults.filter(([key]) => before.sources[key] === "default");
+  expect(after).toMatchObject({ ...before, ...Object.fromEntries(changed) });
   return Object.keys(before.sources).filter((key) => before.sources[key] === "default");
 }
 
