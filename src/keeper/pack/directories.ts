@@ -57,9 +57,9 @@ export function createDirectories(
       return directory;
     },
     async collect(directory, shellExit) {
-      const exit = withFailure(shellExit, takeFailure(`${directory}/${failureName}`));
       if (inputs === undefined) codeOf(() => keepIfEmpty(directory));
-      if (spare !== undefined && manifest.outputs.length === 0) return exit;
+      if (spare !== undefined && manifest.outputs.length === 0) return shellExit;
+      const exit = withFailure(shellExit, takeFailure(`${directory}/${failureName}`));
       let end = exit;
       let outputs = noOutputs;
       try {
