@@ -1,5 +1,5 @@
 // Bash code that watches a script and reports its first unchecked failure. It changes no command's
-// status, output or order, and needs no feature newer than bash 3.2.
+// status, output or order, and works from bash 4.4 on.
 // @see docs/decisions/0031-shell-verdict.md
 
 import { limits } from "../limits.ts";
