@@ -7,7 +7,6 @@ import { boundedTimeout } from "../../core/spec/timeout-max.ts";
 import { attemptKey, type JournalStarting, type RunEnd } from "../../core/store/journal.ts";
 import { withoutVariables } from "../../core/stream/shell-variables.ts";
 import type { RunSeen } from "../../core/task/recovery.ts";
-import { unwrittenFailure } from "../../core/task/shell-verdict.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { DriverTraits } from "../../ports/driver.ts";
 import type { RunRequest } from "../../ports/runner.ts";
@@ -24,7 +23,7 @@ import { maskReported, recallHidden, withHidden } from "./hidden-values.ts";
 import { createPackReader } from "./pack-progress.ts";
 import { createProgressBoard, type ProgressBoard } from "./progress.ts";
 import type { ReadyPlan } from "./run-plan.ts";
-import { readShellFailure } from "./shell-failure.ts";
+import { liveFailure } from "./shell-failure.ts";
 import type { Prepared, StartHooks } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
@@ -233,14 +232,7 @@ function createBoard(
     changed: (id, progress) => feed.progressed(id, progress, specOf(id)?.member?.group),
     send: progressed,
     mask: (id, note) => maskReported(deps, runs.values(), id, note),
-    async failureOf(id) {
-      const attempt = replica.live(id)?.working.decided.value.n ?? 0;
-      const failure = await readShellFailure(ports, id, attempt).catch((error: unknown) =>
-        ports.log.debug("could not read a shell's report", { task: id, error }),
-      );
-      // The shell may be about to write it.
-      return failure && failure !== unwrittenFailure ? { attempt, text: failure.text } : undefined;
-    },
+    failureOf: (id) => liveFailure(ports, id, replica.live(id)?.working.decided.value.n ?? 0),
     packs: () =>
       launched().flatMap((run) => {
         const record = replica.live(run.id)?.published;

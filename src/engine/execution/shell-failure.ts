@@ -1,7 +1,13 @@
 import { joinChunks } from "../../core/bytes.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { failureName } from "../../core/task-type/shell-traps.ts";
-import { failureBytesMax, readFailure, type ShellFailure } from "../../core/task/shell-verdict.ts";
+import {
+  failureBytesMax,
+  type LiveFailure,
+  readFailure,
+  type ShellFailure,
+  unwrittenFailure,
+} from "../../core/task/shell-verdict.ts";
 import type { ResultFile } from "../../ports/files.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
@@ -15,6 +21,18 @@ export async function readShellFailure(
   const file = await files.open(id, failureName, attempt);
   if (file?.kind !== "file") return undefined;
   return readFailure(new TextDecoder().decode(await readStart(file, failureBytesMax)));
+}
+
+/** For an attempt that still runs, whose shell may be about to write its report. Never rejects. */
+export async function liveFailure(
+  ports: Pick<EnginePorts, "files" | "log">,
+  id: TaskId,
+  attempt: number,
+): Promise<LiveFailure | undefined> {
+  const failure = await readShellFailure(ports, id, attempt).catch((error: unknown) =>
+    ports.log.debug("could not read a shell's report", { task: id, error }),
+  );
+  return failure && failure !== unwrittenFailure ? { attempt, text: failure.text } : undefined;
 }
 
 /** Returns more than `bytesMax` if the file has more, but does not read all of it. */
