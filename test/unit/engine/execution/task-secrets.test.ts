@@ -50,7 +50,7 @@ describe("a task", () => {
     expect(new Set(cluster.pins())).toEqual(new Set([value]));
   });
 
-  it("keeps it through a rotation and a restart, and masks its result after a restart", async () => {
+  it("keeps it through a rotation and a restart, and finds it in its result after a restart", async () => {
     const cluster = await start(trio);
     cluster.script["late"] = { runMs: 30_000, result: `URL=db://${value}` };
     const task = await cluster.job("late", { ...secret, ...paused });
@@ -59,7 +59,9 @@ describe("a task", () => {
     await cluster.at((control) => control.edit(task.id, { notBefore: null }));
     await cluster.started("late");
     await cluster.restartAll();
-    expect(await cluster.ended(task)).toMatchObject({ result: { URL: "db://***" } });
+    const ended = await cluster.ended(task);
+    expect(ended).toMatchObject({ state: "ERROR", cause: "outputs-failed" });
+    expect(JSON.stringify(ended)).not.toContain(value);
     expect(cluster.pins()).toEqual([value]);
   });
 
