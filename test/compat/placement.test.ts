@@ -87,9 +87,12 @@ test("tasks are packed or spread, and one node keeps room", async () => {
   expect((await small.task(waiting)).state).toBe("WAITING");
 
   large[index] = await large[index].restart(args, [release.launcher]);
-  await small.request("PUT", `/task/${blockers[second]}/cancel`);
-  expect((await large[index].reaches(whole, "RUNNING")).node).toBe(second);
-  expect((await small.reaches(waiting, "RUNNING")).node).toBe(first);
+  // Both keep room for a moment. The one that gives it up takes the waiting task.
+  const yielded = (await small.reaches(waiting, "RUNNING")).node;
+  const keeper = await keeperOf(whole, yielded);
+  expect([yielded, keeper].toSorted()).toEqual([first, second].toSorted());
+  await small.request("PUT", `/task/${blockers[keeper]}/cancel`);
+  expect((await large[index].reaches(whole, "RUNNING")).node).toBe(keeper);
   await clear();
   await run(3, gpus(4), large);
   await clear();
