@@ -90,7 +90,7 @@ test("tasks are packed or spread, and one node keeps room", async () => {
   // Both keep room for a moment. The one that gives it up takes the waiting task.
   const yielded = (await small.reaches(waiting, "RUNNING")).node;
   const keeper = await keeperOf(whole, yielded);
-  expect([yielded, keeper].toSorted()).toEqual([first, second].toSorted());
+  expect(new Set([yielded, keeper])).toEqual(new Set([first, second]));
   await small.request("PUT", `/task/${blockers[keeper]}/cancel`);
   expect((await large[index].reaches(whole, "RUNNING")).node).toBe(keeper);
   await clear();
