@@ -34,25 +34,39 @@ function hasHeader([header = "", ...rows]: readonly string[]): boolean {
 }
 
 /**
- * The heading that makes the first row look like an item, which would never run: it is the only
- * one, or has the shape of the value below it. The row is a header if a `used` name is in it.
+ * The heading that makes the first row look like an item, which would never run. The row is a
+ * header if a `used` name is in it, or if a cell is above numbers or files and none is a value.
  */
 export function doubtedHeading(table: ItemTable, used: readonly string[]): Heading | undefined {
   const { headings } = table;
   if (headings.some(({ name }) => used.includes(name))) return undefined;
-  const below = table.count > 0 ? table.at(0).variables : undefined;
-  return headings.find(({ name, cell }) => {
-    const shape = shapeOf(cell);
-    return headings.length === 1 || (shape && shape === shapeOf(below?.[name] ?? cell));
-  });
+  const length = Math.min(table.count, linesComparedMax);
+  const rows = Array.from({ length }, (_unused, position) => table.at(position).variables);
+  const column = ({ name }: Heading) => rows.map((row) => row[name] ?? "");
+  const value = headings.find((heading) => isValue(heading.cell, column(heading)));
+  const hasTitle = headings.length > 1 && headings.some((one) => column(one).every(kindOf));
+  return value ?? (hasTitle ? undefined : headings[0]);
 }
 
-/** The kind of value that a cell has, or undefined for plain text. */
-function shapeOf(cell: string): string | undefined {
-  if (/^-?[\d.]+$/.test(cell)) return "number";
-  if (/^\S*\/\S+$/.test(cell)) return "path";
-  const extension = /\.[a-z]\w{0,4}$/i.exec(cell)?.[0];
-  return extension ?? (/\d/.test(cell) ? cell.replaceAll(/\d+/g, "0") : undefined);
+/** Words that stand in for a number or a file. */
+const valueWord = /^(?:none|null|na|nan|inf|auto|default|all|true|false|yes|no|on|off)$/i;
+
+function isValue(cell: string, below: readonly string[]): boolean {
+  const kind = kindOf(cell);
+  const isLike = (other: string) =>
+    kind
+      ? kind === kindOf(other)
+      : /\d/.test(cell) && withoutNumbers(cell) === withoutNumbers(other);
+  return valueWord.test(cell) || below.some(isLike);
+}
+
+function kindOf(cell: string): "number" | "file" | undefined {
+  if (/^-?[\d.]+(?:e-?\d+)?$/i.test(cell)) return "number";
+  return /^\S*\/\S+$|\.[a-z]\w{0,4}$/i.test(cell) ? "file" : undefined;
+}
+
+function withoutNumbers(cell: string): string {
+  return cell.replaceAll(/\d+/g, "0");
 }
 
 export function describeDoubt({ cell }: Heading, fileName: string): string {
