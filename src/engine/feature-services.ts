@@ -9,6 +9,7 @@ import { createCascade } from "./groups/cascade.ts";
 import { createGroupDriver } from "./groups/driver.ts";
 import { createGangBarrier, createGangCleanupHook } from "./groups/gang-barrier.ts";
 import { createGangWatch } from "./groups/gang-watch.ts";
+import { createGlobOrderHook } from "./groups/glob-order.ts";
 import { createNoteFilesHook } from "./groups/note-files.ts";
 import { createSourceReader } from "./groups/packs/source.ts";
 import { createPackHook } from "./groups/packs/start-hook.ts";
@@ -57,6 +58,7 @@ function createGroupServices(cluster: ClusterServices) {
   services.startHooks.add(createGangBarrier(services));
   services.startHooks.add(createGangCleanupHook(services));
   services.startHooks.add(createPackHook(services, readSource));
+  services.startHooks.add(createGlobOrderHook(services.ports));
   return { ...services, groupDriver };
 }
 

@@ -13,7 +13,6 @@ import { refuseFlags } from "../flags/read-flag.ts";
 import { shellLine, newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import type { EachFile } from "../groups/each-file.ts";
 import { groupFlags, readGroupFields, type GroupFlags } from "../groups/flags.ts";
-import { sayWarnings } from "../terminal/terminal.ts";
 
 const runFlags = {
   tags: {
@@ -106,13 +105,6 @@ export class Run extends Command {
     await checkReportFlags(flags);
     const client = connect(flags);
     const typed = args.command.join(" ");
-    if (typed.includes("inputs/")) {
-      const { dependencyGlobs } = await import("../validate/step-warnings.ts");
-      const after = [fields.after, fields.afterAny, fields.afterFailure].flatMap(
-        (one) => one ?? [],
-      );
-      sayWarnings(await dependencyGlobs(client, after, typed));
-    }
     const taskOf = (DEFAULT_COMMAND: string): NewTask => ({
       ...fields,
       type: "bash_task",

@@ -1,7 +1,5 @@
-import type { Client } from "../../client/client.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
-import { dataWarnings, globAdvice, isSensor } from "../../core/group/step-data.ts";
-import { inputsIn } from "../../core/group/step-text.ts";
+import { dataWarnings, isSensor } from "../../core/group/step-data.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
@@ -34,21 +32,6 @@ export function typeWarnings(
     ),
   );
   return [...inSteps, ...idleSharedGrowth(type), ...dataWarnings(type)];
-}
-
-/** Warns about globs in the command of a task that has the dependencies `after`. */
-export async function dependencyGlobs(
-  client: Pick<Client, "tasks">,
-  after: readonly string[],
-  line: string,
-): Promise<readonly string[]> {
-  const globs = inputsIn(line).filter(({ name, isGlob }) => isGlob && after.includes(name));
-  const warnings: string[] = [];
-  for (const name of new Set(globs.map((glob) => glob.name))) {
-    const found = await client.tasks({ name, reverseSort: true, limit: 1 }).catch(() => []);
-    if (found[0]?.group?.kind === "array") warnings.push(`the command ${globAdvice(name)}`);
-  }
-  return warnings;
 }
 
 function missingType({ work }: Step, types?: readonly KnownType[]): string | undefined {

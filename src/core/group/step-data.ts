@@ -84,10 +84,7 @@ export function unsetProblems(
 }
 
 export function dataWarnings(workflow: TaskType): readonly string[] {
-  const others = problemsOf(workflow, (placed) => [
-    ...itemConditions(placed),
-    ...arrayGlobs(placed),
-  ]);
+  const others = problemsOf(workflow, itemConditions);
   return [...unsetProblems(workflow, []), ...others].map(({ message }) => message.slice(0, -1));
 }
 
@@ -135,21 +132,10 @@ function usesData(placed: Placed, other: Step): boolean {
   const { items } = step;
   if ((items?.kind === "output" || items?.kind === "parts") && items.step === other.name)
     return true;
-  if (inputsIn(script).some(({ name }) => name === other.name)) return true;
+  if (inputsIn(script).includes(other.name)) return true;
   return namesIn(placed).some(
     (name) => ownersOf(name).includes(other) && isResult(name, other, placed),
   );
-}
-
-export function globAdvice(name: string): string {
-  return `reads inputs/${name}/* with a glob, which puts member 10 before member 2; use \`blanket inputs ${name}\`, which lists the files in item order`;
-}
-
-function arrayGlobs({ script, above, followed }: Placed): readonly string[] {
-  return inputsIn(script).flatMap(({ name, isGlob }) => {
-    const other = isGlob ? [...above].find((each) => each.name === name) : undefined;
-    return other && isArray(other) && !followed.has(other) ? globAdvice(name) : [];
-  });
 }
 
 /** The variables that a step reads, and that neither it nor its items set. */

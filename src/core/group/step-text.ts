@@ -31,11 +31,10 @@ function textsOfType({ command, cleanup, variables, steps = [] }: TaskType): rea
   ];
 }
 
-/** Each `inputs/NAME` and `blanket inputs NAME`, and whether a glob of its folders follows. */
-export function inputsIn(script: string): readonly { name: string; isGlob: boolean }[] {
-  const pattern =
-    /(?:(?<![\w-]|[a-z\d]\/)inputs\/|\bblanket inputs (?:-\S+ )*)([\w-]+)(["']?\/\*)?/g;
-  return [...script.matchAll(pattern)].map(([, name = "", glob]) => ({ name, isGlob: !!glob }));
+/** The name in each `inputs/NAME` and `blanket inputs NAME`. */
+export function inputsIn(script: string): readonly string[] {
+  const pattern = /(?:(?<![\w-]|[a-z\d]\/)inputs\/|\bblanket inputs (?:-\S+ )*)([\w-]+)/g;
+  return [...script.matchAll(pattern)].map(([, name = ""]) => name);
 }
 
 /** The variables that a shell script sets itself. */
@@ -58,7 +57,7 @@ export function createStepFinder(
     );
     const prefixes = [
       ...words.flatMap((word) => [...word.matchAll(/_/g)].map((at) => word.slice(0, at.index + 1))),
-      ...inputsIn(text).map(({ name }) => variablePrefix(name)),
+      ...inputsIn(text).map(variablePrefix),
     ];
     return [...new Set(prefixes)].flatMap((prefix) => byPrefix.get(prefix) ?? []);
   };

@@ -132,10 +132,13 @@ test("apply and validate refuse a workflow that works only once, or has a stray 
   ]);
 });
 
-test("run warns about a glob over the folders of an array, and of no other task", async () => {
-  await node.submit({ type: "echo_task", name: "many", array: { range: "1-2" } });
-  await node.submit({ type: "echo_task", name: "one" });
-  const line = "cat inputs/many/*/out inputs/one/*/out";
-  const { err } = await cli.blanket("run", "--after", "many,one", "--", line);
-  expect(err.match(/blanket inputs \w+/g)).toEqual(["blanket inputs many"]);
+test("a command that would join an array's files in the wrong order does not start", async () => {
+  const array = ["--array", "1-10", "--pack", "5", "--name", "many", "--output", "out"];
+  await cli.blanket("run", ...array, "--", "echo {} > out");
+  const gather = (line: string) => cli.blanket("run", "--after", "many", "--follow", "--", line);
+  const wrong = await gather("cat inputs/many/*/out");
+  expect(wrong).toMatchObject({ code: 1, out: "" });
+  expect(wrong.err).toContain("blanket inputs many");
+  for (const line of ["cat inputs/many/*/out | sort -n", "cat $(ls -v inputs/many/*/out)"])
+    expect(await join(line)).toMatchObject({ code: 0, out: "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n" });
 });

@@ -64,8 +64,6 @@ test.each([
 
 test.each([
   ['type = "plan"', /runs the type plan.*change it to plain/],
-  ['needs = ["part"]\ncommand = "cat inputs/part/*/o"', /blanket inputs part/],
-  [`needs = ["part"]\ncommand = 'cat "inputs/part"/*/o'`, /blanket inputs part/],
   ['each = ["data/*.fastq"]', /\{ files = "data\/\*\.fastq" \}/],
   ['type = "sized"\nretry.memory_growth = 2', /retry\.attempts/],
   [`type = "plain"\n${growth}`, /resources\.memory/],
