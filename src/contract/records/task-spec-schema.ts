@@ -64,6 +64,7 @@ export const taskSpec = Type.Object({
   submittedBy: text,
   owner: Type.Optional(text),
   submittedFrom: Type.Optional(taskId),
+  isFromRun: Type.Optional(Type.Literal(true)),
   directory: Type.Optional(localDirectory),
   rights: Type.Optional(rights),
   timeoutMsMax: Type.Optional(Type.Integer({ minimum: 1 })),

@@ -51,6 +51,7 @@ const checkContext = Type.Object({
   deferred: Type.Optional(texts),
   step: Type.Optional(text),
   isScheduled: Type.Optional(Type.Boolean()),
+  stays: Type.Optional(Type.Boolean()),
   isSealed: Type.Optional(Type.Boolean()),
   secrets: Type.Optional(texts),
   runsAs: Type.Optional(text),

@@ -61,6 +61,8 @@ export interface Changer {
   readonly editor?: string | undefined;
   /** Absent if they need no token, and may do everything. */
   readonly scope?: Scope | undefined;
+  /** The task from which they call. */
+  readonly task?: TaskId | undefined;
 }
 
 /** The owners that `mine` selects. */

@@ -1,4 +1,14 @@
-/** How long a finished task and its files are kept. An absent field uses the next default. */
+const yearMs = 365 * 24 * 3_600_000;
+
+/**
+ * The period of a task that stays because nobody has set one. It is a number, so that nodes of
+ * 0.5.0 keep the task too. Specs store it, so it must never change.
+ */
+export const untilRemovedMs = 1_000 * yearMs;
+/** The period `"forever"`. Unlike the default, it also outlasts the default limits on numbers. */
+export const foreverMs = 2_000 * yearMs;
+
+/** How long a finished task and its files are kept. An absent period means `limits.retentionMs`. */
 export interface Retention {
   /** Milliseconds to keep a task after it succeeds. */
   readonly successMs?: number;

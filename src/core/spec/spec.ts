@@ -120,6 +120,8 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   readonly owner?: string;
   /** The task that says it submitted this one. Like `owner`, members do not store it. */
   readonly submittedFrom?: TaskId;
+  /** That task is `isUnattended`, so this one expires too. */
+  readonly isFromRun?: true;
   /** With `here`: the caller's directory, which no other copy may replace. */
   readonly directory?: LocalDirectory;
   /** Set if a caller with limits, types or `timeout_max` has submitted or changed the task. */

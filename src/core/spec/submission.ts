@@ -58,6 +58,8 @@ export interface CheckContext {
   readonly step?: string;
   /** It is the task of a schedule. */
   readonly isScheduled?: boolean;
+  /** It stays until someone removes it. */
+  readonly stays?: boolean;
   /** It will get a sealed environment. */
   readonly isSealed?: boolean;
   /** The names of the secrets that it will get from its run. */

@@ -9,6 +9,7 @@ import type { Membership } from "../../core/spec/progress.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { runLine } from "../../core/stream/run-line.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
+import { withStayOfRetry } from "../../core/task/stay.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
 import { underRights } from "../access/task-rights.ts";
@@ -47,6 +48,7 @@ import {
   removeEvenOnFullDisk,
   type RemoveOnFullDiskDeps,
 } from "../recovery/remove-on-full-disk.ts";
+import { isUnattendedTask } from "../replica/root-task.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import { type ManualRunDeps, retryInTurn } from "../schedules/manual-run.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
@@ -273,7 +275,8 @@ async function retry(
   }
   assertClusterSupports(deps, spec);
   const copied = withEditor(await submitter.copyOf(found, submittedBy), options.editor);
-  const plain = { ...copied, ...(inherits && { inherits }) };
+  const kept = withStayOfRetry(copied, await isUnattendedTask(deps.replica, options.task));
+  const plain = { ...kept, ...(inherits && { inherits }) };
   const revised = underRights(await revisedSpec(deps, found, plain, edit), options.rights);
   assertNotInteractive(deps, found, revised);
   assertSpecSize(revised);

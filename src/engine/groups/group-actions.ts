@@ -14,12 +14,14 @@ import { isGang } from "../../core/spec/kinds.ts";
 import { requiring, type TaskSpec } from "../../core/spec/spec.ts";
 import { withoutTimes } from "../../core/spec/user-fields.ts";
 import { ownState } from "../../core/task/state.ts";
+import { withStayOfRetry } from "../../core/task/stay.ts";
 import { underRights } from "../access/task-rights.ts";
 import { isStranded } from "../consensus/take-over.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import { continuedBy } from "../replica/continued-by.ts";
+import { isUnattendedTask } from "../replica/root-task.ts";
 import { type StoreOnQuorumDeps, storeOnQuorum } from "../replication/store-on-quorum.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import { retriedUnderTimeoutMax } from "../submission/timeout-max.ts";
@@ -159,7 +161,8 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const plans = [await deps.plans.of(timeless), await deps.plans.of(spec)] as const;
   // A gang keeps none of its members.
   const steps = retryViews(isGang(spec) ? { ...last, tallies: {} } : progress, ...plans, changes);
-  const next = withChanger(withProgress(spec, progress), options.by);
+  const kept = withStayOfRetry(spec, await isUnattendedTask(deps.replica, options.task));
+  const next = withChanger(withProgress(kept, progress), options.by);
   const planned = await plannedSpec(deps, group, next, changes);
   return { spec: withEditor(planned, options.editor), steps, isPlain };
 }

@@ -25,6 +25,7 @@ import {
 import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import { followingType } from "../../core/task/from-type.ts";
 import { changesKind } from "../../core/task/refile.ts";
+import { stays } from "../../core/task/stay.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import { checkedSpec, type CheckedSpecDeps } from "../submission/checked-spec.ts";
@@ -100,6 +101,7 @@ async function replanned(
     deferred,
     isSealed: sealed !== undefined,
     isScheduled: before.schedule !== undefined,
+    stays: stays(before),
     ...checkedAs(before),
   });
   if (isSubmittedType(type) && planned.workflow === undefined) throw changesKind(type);

@@ -11,6 +11,7 @@ import type { CheckContext, PlainSubmission } from "../../core/spec/submission.t
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { changeUserFields, mergeLabels, pickUserFields } from "../../core/spec/user-fields.ts";
 import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
+import { staying } from "../../core/task/stay.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { callNode, nodeAway } from "../membership/call-node.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
@@ -25,12 +26,12 @@ import { specOf } from "./submission-spec.ts";
 
 export type CheckedSpecDeps = CheckFileDeps;
 
-/** Like `specOfType`, and also checks the GPU options against the cluster. */
+/** Like `specOfType`, and also checks the GPU options and applies `stays`. */
 export async function checkedSpec(...request: Parameters<typeof specOfType>): Promise<TaskSpec> {
-  const [deps] = request;
+  const [deps, , , context] = request;
   const spec = await specOfType(...request);
   assertGpuOptionsFit(deps, spec);
-  return spec;
+  return context?.stays ? staying(spec) : spec;
 }
 
 /**

@@ -52,6 +52,13 @@ export interface LinkedSpecDeps extends CheckedSpecDeps {
   readonly lookup: Lookup;
 }
 
+interface Caller {
+  readonly owner: string | undefined;
+  readonly person: Person;
+  readonly isSealed: boolean;
+  readonly stays: boolean;
+}
+
 /** The items of an array. `file` holds them, and replaces the upload that the request names. */
 interface Source {
   readonly stored: ArraySpec["items"];
@@ -73,10 +80,10 @@ export async function linkedSpec(
   deps: LinkedSpecDeps,
   submission: Submission,
   submittedBy: string,
-  { owner, person, isSealed }: { owner: string | undefined; person: Person; isSealed: boolean },
+  { owner, person, isSealed, stays }: Caller,
 ): Promise<TaskSpec> {
   const { after: wanted = [], array, key, environment } = submission;
-  const context = { ...checkedAs(person), ...(isSealed && { isSealed }) };
+  const context = { ...checkedAs(person), ...(isSealed && { isSealed }), stays };
   if (wanted.length === 0 && array === undefined) {
     return checkedGroup(submission, await checkedSpec(deps, submission, submittedBy, context));
   }

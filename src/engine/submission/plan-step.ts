@@ -71,6 +71,7 @@ export async function planStep(
     deferred: [...deferred, ...deferredIn(inRun)],
     within: [...within, run.type.name],
     ...(run.context.isSealed && { isSealed: true }),
+    ...(run.context.stays && { stays: true }),
     ...(secrets && { secrets }),
     ...(runsAs !== undefined && { runsAs }),
   };

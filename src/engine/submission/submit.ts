@@ -24,6 +24,7 @@ import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { withoutTimes } from "../../core/spec/user-fields.ts";
 import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
 import { ownState } from "../../core/task/state.ts";
+import { stays } from "../../core/task/stay.ts";
 import { rightsWarnings, underRights } from "../access/task-rights.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
@@ -40,6 +41,7 @@ import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
+import { isUnattendedTask } from "../replica/root-task.ts";
 import { assertFileIsClear, assertStepsGetVariables } from "./ambiguity.ts";
 import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
@@ -156,9 +158,18 @@ async function checkAll(
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
   const isSealed = sealed !== undefined;
-  const checked = await linkedSpec(deps, submission, submittedBy, { owner, person, isSealed });
+  const fromRun = (await isUnattendedTask(deps.replica, submittedFrom)) && {
+    isFromRun: true as const,
+  };
+  const checked = await linkedSpec(deps, submission, submittedBy, {
+    owner,
+    person,
+    isSealed,
+    stays: stays({ ...submission, ...fromRun, submittedBy }),
+  });
   const plain = {
     ...checked,
+    ...fromRun,
     ...(owner && { owner }),
     ...(directory && { directory }),
     ...(submittedFrom && { submittedFrom }),

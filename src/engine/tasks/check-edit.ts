@@ -13,6 +13,7 @@ import { isFilePart, authorOf } from "../../core/spec/submitted-file.ts";
 import { changeUserFields, pickUserFields } from "../../core/spec/user-fields.ts";
 import { type TaskEdit, replacesFile, editedFiles } from "../../core/task/edit.ts";
 import { changesKind, withNewDefaults } from "../../core/task/refile.ts";
+import { staying, stays } from "../../core/task/stay.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
 import { validFile, allowedFile } from "../submission/check-file.ts";
 import { assertGpuOptionsFit } from "../submission/check-gpus.ts";
@@ -103,7 +104,8 @@ async function withNewFile(
     defaultSpec(deps, old.type, spec),
     defaultSpec(deps, { ...type, priority }, spec),
   );
-  return withPool(next, ruleOf(type), deps.ports.types.all);
+  const kept = stays(before) ? staying(next) : next;
+  return withPool(kept, ruleOf(type), deps.ports.types.all);
 }
 
 /** Adds the driver that a submission with the edited options would get. */

@@ -87,10 +87,15 @@ class Executor(concurrent.futures.Executor):
         self._template.refresh()
         return self._submit(partial(fn, *args, **kwargs))
 
+    def _submission(self, function: Callable[..., Any]) -> Submission:
+        submission = with_function(self._template.submission(), function)
+        # The cluster keeps such a call, because this program may never take its result.
+        return submission.adding(PICKLED_DETACHED="1") if self._is_detached else submission
+
     def _submit(self, call: Callable[[], T]) -> TaskFuture[T]:
         future: TaskFuture[T] = TaskFuture()
         try:
-            submission = with_function(self._template.submission(), call)
+            submission = self._submission(call)
         except Exception as error:
             if self._is_detached:
                 raise
@@ -171,7 +176,7 @@ class Executor(concurrent.futures.Executor):
         if not chunks:
             return None
         self._template.refresh()
-        call = with_function(self._template.submission(), fn)
+        call = self._submission(fn)
 
         def array(start: int, end: int) -> Submission:
             mode = " return_exceptions" if return_exceptions else ""

@@ -196,6 +196,7 @@ function changingTasks(deps: OwnerApiDeps, actor: Actor, api: ActorControl): Tas
         ...options,
         ...(options.edit && { edit: authored(actor, record, options.edit) }),
         ...changerOf(deps, actor, record),
+        task: actor.task,
       });
       const noted = !options.isDryRun && (await note(deps, actor, id, "retried"));
       return { ...task, ...(task.id === id && noted) };

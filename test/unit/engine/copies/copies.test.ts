@@ -5,6 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import { longLog, names, others, startCopyCluster } from "../../../support/copy-cluster.ts";
+import { weekly } from "../../../support/retention.ts";
 
 const cutLine = "[cut: 11808 bytes, because only the end of the log is available]";
 const whole = { text: longLog, isTailOnly: false };
@@ -110,7 +111,7 @@ describe("with two copies", () => {
   });
 
   it("copies leave with a removed or expired task, and are not exported", async () => {
-    const cluster = await startCopyCluster({ copies: 2 });
+    const cluster = await startCopyCluster({ ...weekly.retention, copies: 2 });
     const [removed, expired] = [await cluster.run("badger", [3]), await cluster.run("otter", [3])];
     for (const id of [removed, expired]) await cluster.copies("rabbit", id, 2, "all");
     const lines = await cluster.ask("rabbit", (control) => Array.fromAsync(control.export({})));

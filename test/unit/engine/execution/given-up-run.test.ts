@@ -12,6 +12,7 @@ import type { TaskId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import { diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
+import { weekly } from "../../../support/retention.ts";
 import { closed } from "../../../support/values.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
@@ -20,7 +21,7 @@ describe("a task that was given up", () => {
   let id: TaskId;
 
   beforeEach(async () => {
-    world = await createEngineWorld();
+    world = await createEngineWorld(weekly);
     writeFileSync(
       join(world.types, "bulky.toml"),
       'command = "true"\n[retention]\nmax_bytes = 100\n',

@@ -8,6 +8,7 @@ import { reopened } from "../../../../src/core/group/reopen.ts";
 import { createRequestOf } from "../../../../src/core/record/create-request.ts";
 import { answer } from "../../../../src/core/register/acceptor.ts";
 import { after, range, startGroupCluster } from "../../../support/group-cluster.ts";
+import { weekly } from "../../../support/retention.ts";
 
 const alone = ["rabbit"];
 
@@ -60,7 +61,7 @@ describe.each(["rm", "retention", "both"])("after %s", (removal) => {
     "creates ignores what a step left at its %s, on %s",
     async (end, next) => {
       const names = next === "rabbit" ? alone : ["rabbit", "otter", "badger"];
-      const cluster = await startGroupCluster(names);
+      const cluster = await startGroupCluster(names, weekly);
       const { machines, restartAll, script, submit, ended, at, runs, age } = cluster;
       for (const name of names) machines[name].files().pathExists = async () => runs.length > 0;
       await restartAll();

@@ -6,6 +6,7 @@ import { describe, expect, test } from "vitest";
 
 import { resultFileName } from "../../../../src/core/output/result.ts";
 import { after, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
+import { weekly } from "../../../support/retention.ts";
 
 const alone = ["rabbit"];
 
@@ -212,7 +213,7 @@ describe("removing a dependency strands nothing", () => {
   });
 
   test("retention, while the dependent is paused or waits for another task", async () => {
-    const { script, job, at, age, started, read, ended } = await startGroupCluster();
+    const { script, job, at, age, started, read, ended } = await startGroupCluster(trio, weekly);
     script.quick = { runMs: 2_000, files: { out: "early" } };
     const quick = await job("quick", { outputs: ["out"] });
     const gate = await job("gate", { tags: ["nowhere"] });

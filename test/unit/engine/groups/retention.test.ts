@@ -6,11 +6,15 @@ import { describe, expect, test } from "vitest";
 
 import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { after, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
+import { weekly } from "../../../support/retention.ts";
 
 const day = 86_400_000;
 
 test("members stay as long as their group, and leave with it", async () => {
-  const { script, job, ended, at, age, members, pass, started } = await startGroupCluster();
+  const { script, job, ended, at, age, members, pass, started } = await startGroupCluster(
+    trio,
+    weekly,
+  );
   script["work/2"] = { runMs: 2_000 };
   const group = await job("work", range(3, { maxParallel: 1 }));
   await started("work/2");
@@ -28,7 +32,7 @@ test("members stay as long as their group, and leave with it", async () => {
 });
 
 test("an array that waits for days keeps its file of items", async () => {
-  const { job, at, age, ended, runsOf } = await startGroupCluster();
+  const { job, at, age, ended, runsOf } = await startGroupCluster(trio, weekly);
   const blob = await at((control) => control.upload(ReadableStream.from([Buffer.from("a\nb\n")])));
   const gate = await job("gate", { tags: ["nowhere"] });
   const group = await job("work", {
@@ -56,7 +60,7 @@ describe("a key that is used again", () => {
   }
 
   async function withOldGroup() {
-    const cluster = await startGroupCluster();
+    const cluster = await startGroupCluster(trio, weekly);
     cluster.script.work = { files: { out: "old" } };
     const old = await cluster.ended(await cluster.job("work", { ...fields, ...range(3) }));
     await cluster.pass(1_000);

@@ -9,6 +9,7 @@ import type { TaskId } from "../../../../src/core/ids.ts";
 import type { TaskRecord } from "../../../../src/core/record/record.ts";
 import type { Machine } from "../../../sim/host/machine.ts";
 import type { Voice } from "../../../sim/network/voice.ts";
+import { weekly } from "../../../support/retention.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const daysMs = 8 * 24 * 3_600_000;
@@ -59,8 +60,8 @@ it("what can't be told in whole is exchanged from time to time, not all the time
 
 it("what could not be kept is told to nobody once all others have collected it", async () => {
   const { machines, ...cluster } = await startVirtualCluster({
-    rabbit: { tags: ["large"] },
-    otter: {},
+    rabbit: { ...weekly, tags: ["large"] },
+    otter: weekly,
   });
   const { rabbit } = machines;
   const { id } = await cluster.submit("rabbit", 10, { tags: ["large"] });
@@ -80,9 +81,9 @@ it("what could not be kept is told to nobody once all others have collected it",
 
 it("what is packed for hours holds up no other task than the next one of its key", async () => {
   const { machines, weather, ...cluster } = await startVirtualCluster({
-    rabbit: { tags: ["large"] },
-    otter: {},
-    badger: {},
+    rabbit: { ...weekly, tags: ["large"] },
+    otter: weekly,
+    badger: weekly,
   });
   const { rabbit } = machines;
   const first = await cluster.submit("rabbit", 10, { tags: ["large"], key: "weekly" });

@@ -17,6 +17,7 @@ import type { Control } from "../../../../src/ports/control/control.ts";
 import type { Store, StoreOperation } from "../../../../src/ports/store.ts";
 import { diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
+import { weekly } from "../../../support/retention.ts";
 
 let world: EngineWorld;
 let control: Control;
@@ -27,7 +28,7 @@ let beforeRemoval: ((id: TaskId) => Promise<void>) | undefined;
 beforeEach(async () => {
   batches = [];
   scan = beforeRemoval = undefined;
-  world = await createEngineWorld({}, wrap);
+  world = await createEngineWorld(weekly, wrap);
   ({ control } = world.engine);
 });
 

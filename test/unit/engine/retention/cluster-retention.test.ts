@@ -6,6 +6,7 @@
 import { expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
+import { weekly } from "../../../support/retention.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const daysMs = 8 * 24 * 3_600_000;
@@ -13,7 +14,7 @@ const daysMs = 8 * 24 * 3_600_000;
 const roundMs = 61_000;
 
 function start() {
-  return startVirtualCluster({ rabbit: {}, otter: {}, badger: {} });
+  return startVirtualCluster({ rabbit: weekly, otter: weekly, badger: weekly });
 }
 
 it("one clock that is ahead takes nothing from anybody", async () => {
@@ -53,9 +54,9 @@ it("a key makes another task once the first has left, also for a node that was a
 
 it("what a key makes while the task before is being collected stays, with its files", async () => {
   const { machines, ...cluster } = await startVirtualCluster({
-    rabbit: {},
-    otter: {},
-    badger: { tags: ["large"] },
+    rabbit: weekly,
+    otter: weekly,
+    badger: { ...weekly, tags: ["large"] },
   });
   const first = await cluster.submit("rabbit", 10, { tags: ["large"] });
   await cluster.reaches("badger", first.id, "SUCCESS");
@@ -94,7 +95,7 @@ it("votes on tasks that have ended are on disk alone", async () => {
 });
 
 it("deletes a draft that was stored after its task had arrived", async () => {
-  const { machines, ...cluster } = await startVirtualCluster({ rabbit: {} });
+  const { machines, ...cluster } = await startVirtualCluster({ rabbit: weekly });
   const { id } = await cluster.submit("rabbit", 10, { key: "weekly" });
   await cluster.reaches("rabbit", id, "SUCCESS");
   const disk = machines.rabbit.disk();

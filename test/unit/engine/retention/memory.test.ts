@@ -10,6 +10,7 @@ import { queryObjects } from "node:v8";
 import { expect, it } from "vitest";
 
 import type { PeerMessage } from "../../../../src/core/peer/message.ts";
+import { weekly } from "../../../support/retention.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const taskCount = 20;
@@ -19,7 +20,7 @@ const daysMs = 8 * 24 * 3_600_000;
 const roundMs = 61_000;
 
 it("no map keeps an entry for each task that voters were asked about", async () => {
-  const cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: {} });
+  const cluster = await startVirtualCluster({ rabbit: weekly, otter: weekly, badger: weekly });
   const before = entriesByTask();
   for (let count = 0; count < taskCount; count += 1) {
     const { id } = await cluster.submit("rabbit", 0, { tags: ["nowhere"] });

@@ -100,7 +100,7 @@ it("a type's word counts over the node's, and either over the default", async ()
   await pass(2 * dayMs);
   expect([await isKnown(failed), await isKnown(plain)]).toEqual([false, true]);
   await pass(limits.retentionMs);
-  expect(await isKnown(plain)).toBe(false);
+  expect(await isKnown(plain)).toBe(true);
 });
 
 it("what was said at submit counts, whatever the type says later", async () => {

@@ -4,6 +4,7 @@
  */
 import { expect, test } from "vitest";
 
+import { weekly } from "../../../support/retention.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const day = 86_400_000;
@@ -11,8 +12,8 @@ const roundMs = 61_000;
 
 async function start() {
   const cluster = await startVirtualCluster({
-    server: { tags: ["server"] },
-    desk: { tags: ["desk"] },
+    server: { ...weekly, tags: ["server"] },
+    desk: { ...weekly, tags: ["desk"] },
   });
   const { server, desk } = cluster.machines;
   const submit = (node) => cluster.submit(node, 10, { key: "result", tags: ["server"] });

@@ -11,12 +11,13 @@ import type { ExportedTask } from "../../../../src/core/task/exported-task.ts";
 import type { PackedAttempt } from "../../../../src/ports/control/export-import.ts";
 import { diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
+import { weekly } from "../../../support/retention.ts";
 
 let here: EngineWorld;
 let there: EngineWorld;
 
 beforeEach(async () => {
-  here = await createEngineWorld({ name: "rabbit" });
+  here = await createEngineWorld({ ...weekly, name: "rabbit" });
   there = await createEngineWorld({ nodeId: "node-9" as NodeId, name: "otter" });
 });
 
