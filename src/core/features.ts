@@ -79,6 +79,9 @@ export const taskSecretsFeature = "task-secrets";
 /** Tasks that keep the limit of `timeout_max`, and pass it to their members and cleanups. */
 export const timeoutMaxFeature = "timeout-max";
 
+/** A node gives a task no timeout by default, and its allocations serve such tasks. */
+export const untimedFeature = "untimed";
+
 /** The oldest release whose nodes may run beside this one. */
 export const baselineRelease = { version: "0.5.0", commit: "703436e2" } as const;
 
@@ -165,6 +168,7 @@ export const supportedFeatures: readonly string[] = [
   ...baselineFeatures,
   taskSecretsFeature,
   sameDirectoryFeature,
+  untimedFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

@@ -103,6 +103,46 @@ test("two nodes of the release and one of this version compute the same records"
   for (const node of nodes) await expectNoRejectedData(node);
 });
 
+test("a node of the release gives no timeout to a task of this version", async () => {
+  const nodes = await startTestCluster([
+    { name: "rabbit", program: [release.launcher] },
+    { name: "otter", program: [current.launcher] },
+    { name: "badger", program: [current.launcher] },
+  ]);
+  onTestFinished(() => Promise.all(nodes.map((node) => node.dispose())));
+  const [rabbit, otter] = nodes;
+  const directory = await tempDirectory();
+  const steps = {
+    own: { command: "true" },
+    typed: { type: "bash_task" },
+    brief: { command: "true", timeout: 60 },
+    sensor: { wait_for: "true" },
+  };
+  writeFileSync(join(directory, "flow.toml"), stringify({ steps }));
+  writeFileSync(join(directory, "fragile.toml"), stringify(types.fragile));
+  await runCliJson(current, ["apply", directory, "--url", otter.url]);
+  const there = { tags: ["node:rabbit"] };
+  const submitted = await Promise.all([
+    otter.submit(script("true", { ...there, name: "single" })),
+    otter.submit(script("true", { ...there, array: { range: "1-2" } })),
+    otter.submit({ type: "flow", ...there }),
+    otter.submit({ type: "fragile", ...there, name: "fragile" }),
+  ]);
+  for (const { id } of submitted) await untilEnded(otter, id);
+
+  const timeoutsOn = async (node) => {
+    const tasks = await call(node, "GET", "/task/?members=true&limit=100");
+    const ran = tasks.filter(({ startedTs, group }) => startedTs > 0 && !group);
+    return ran.map(({ timeout }) => timeout).toSorted((a, b) => a - b);
+  };
+  // The step `brief`, the cleanup and the sensor have the three limits.
+  const expected = [0, 0, 0, 0, 0, 0, 60, 600, 3_600];
+  for (const node of [rabbit, otter]) {
+    await expect.poll(() => timeoutsOn(node), poll).toEqual(expected);
+    await expectNoRejectedData(node);
+  }
+});
+
 test("a task or schedule with secrets is refused beside a live node of the release", async () => {
   const nodes = await startTestCluster([
     { name: "rabbit", program: [release.launcher] },

@@ -54,7 +54,7 @@ describe.each([0, 1, 2])("node %i of the cluster", (index) => {
     const now = Date.now() / 1_000;
     expect(task).toMatchObject({
       type: "bash_task",
-      timeout: 3_600,
+      timeout: 0,
       progress: expect.any(Number),
       resultDir: join(runner().dataDirectory, "results", id),
       typeDigest: expect.stringMatching(/^[0-9a-f]{64}$/),

@@ -174,7 +174,7 @@ def test_a_job_is_sized_by_the_nodes_with_its_gpu_model(models, names):
 
 def test_sizing_heeds_gpus_the_task_type_and_a_missing_runtime():
     def fitted(size, **task_type):
-        login = node(4, allocations=[{"tags": [], "wallTime": 900}])
+        login = node(4)
         borrowed = node(16, temporary={"endsAt": "2100-01-01T00:00:00Z"})
         return fit(size, capacities([node(0.5, gpus=1), login, borrowed], task_type, [], 0))
 
@@ -184,3 +184,5 @@ def test_sizing_heeds_gpus_the_task_type_and_a_missing_runtime():
     assert fitted(Size(8), tags=["absent"]) == Size(8)
     assert fitted(Size(8, 4e9), driver="slurm") == Size(8, 4e9)
     assert fitted(Size(8, 5e6), driver="slurm") == Size(8, 2e8)
+    lender = node(4, allocations=[{"tags": [], "wallTime": 900}])
+    assert fit(Size(8), capacities([lender], {}, [], 0)) == Size(8)

@@ -25,7 +25,7 @@ const runFlags = {
     kind: "switch",
     char: "i",
     summary:
-      "Connect your terminal to the command, and exit with its code. It has no default timeout. Press Ctrl-] d to detach. -it means the same, unless a tag follows.",
+      "Connect your terminal to the command, and exit with its code. Press Ctrl-] d to detach. -it means the same, unless a tag follows.",
   },
   here: {
     kind: "switch",
@@ -36,7 +36,7 @@ const runFlags = {
     kind: "switch",
     char: "d",
     summary:
-      "With --here, queue the command and return, as sbatch does. It keeps this directory and environment, which is stored encrypted, and has no default timeout.",
+      "With --here, queue the command and return, as sbatch does. It keeps this directory and environment, which is stored encrypted.",
   },
   ...newTaskFlags,
   ...groupFlags,
@@ -52,7 +52,7 @@ const runFlags = {
 export class Run extends Command {
   static override summary = "Run a shell command as a task.";
   static override description = [
-    "The task starts in a new, empty directory on the node that runs it. Send files or directories there with -f, or use --cwd. The task's stdin is empty unless you pass --stdin. It is stopped after one hour unless you pass --timeout.",
+    "The task starts in a new, empty directory on the node that runs it. Send files or directories there with -f, or use --cwd. The task's stdin is empty unless you pass --stdin. It has no time limit unless you pass --timeout.",
     "Multiple arguments are quoted, so the command receives them unchanged. A single argument runs as a shell command line and can contain pipes, && and variables. The task has the built-in type bash_task.",
     "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. In the command, {} is the item as one safely quoted word. As in GNU parallel, {.} is the item without its extension, {/} its file name, {//} its directory, {/.} its file name without the extension, and {#} its number. With a table or a matrix, {1} is the first column and {NAME} the column NAME. If {} is the whole command or script, the item runs as a command line. Members also see $BLANKET_ITEM and $BLANKET_INDEX. See docs/arrays.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
@@ -61,7 +61,7 @@ export class Run extends Command {
   static override examples = [
     "blanket run -- make test",
     "blanket run -f . --follow --get out -- ./analyse.sh",
-    "blanket run --gpus 1 --timeout 12h -f . -- python3 train.py --epochs 3",
+    "blanket run --gpus 1 -f . -- python3 train.py --epochs 3",
     "blanket run --array 1-100 --max-parallel 8 --wait -- ./render.sh {}",
     "blanket run -it --gpus 1 -- bash",
     "blanket run --here -- make test",

@@ -29,7 +29,7 @@ const submitFlags = {
   here: {
     kind: "switch",
     summary:
-      "With -d, run the task or each step in this directory, with this environment, which is stored encrypted. The type's timeout applies.",
+      "With -d, run the task or each step in this directory, with this environment, which is stored encrypted.",
   },
   detach: {
     kind: "switch",

@@ -110,7 +110,6 @@ function taskOf(entry: CrontabEntry, options: ImportOptions): ScheduleTask {
     environment: jobEnvironment(job, entry.environment),
     tags: isPinned(entry, options) ? [`node:${options.node}`] : [],
     labels: { [originLabel]: slug(origin), ...(source && { [sourceLabel]: source }) },
-    timeout: 0,
     // anacron repeats a job that was interrupted, and cron does not.
     onLost: entry.job === undefined ? "skip" : "rerun",
     ...(channels && { notify: { to: channels, on } }),

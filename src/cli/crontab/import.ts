@@ -80,7 +80,7 @@ const importFlags = {
 export class ScheduleImport extends Command {
   static override summary = "Create schedules from a crontab.";
   static override description = [
-    "The jobs behave as under cron: they run with /bin/sh in the home directory, take no slot, have no timeout, may overlap, and do not catch up. Importing a file again updates its schedules and makes no duplicates.",
+    "The jobs behave as under cron: they run with /bin/sh in the home directory, take no slot, may overlap, and do not catch up. Importing a file again updates its schedules and makes no duplicates.",
     "Each line that cannot be imported is named on stderr, and the exit code is 2. The other lines are still imported. See docs/schedules.md#import-a-crontab.",
   ].join("\n\n");
   static override usage = "schedule import FILE…";

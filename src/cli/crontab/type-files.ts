@@ -39,10 +39,9 @@ function typeFileOf({ name, entry }: NamedEntry, options: ImportOptions, current
   const parsed = parseSchedule(scheduleOf(entry, options));
   const view = toDefinitionView({ ...parsed.definition, task: { ...parsed.task, files: [] } });
   // In the type, these also hold for `blanket submit`.
-  const { timeout, onLost, notify, ...task } = view.task;
+  const { onLost, notify, ...task } = view.task;
   const keys = {
     description: `Imported from ${options.origin}`,
-    timeout,
     on_lost: onLost,
     notify: notify && notifyTableOf(notify),
   };

@@ -6,7 +6,6 @@ import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
-import { stepNamesOf } from "../../core/task-type/type-view.ts";
 import { sealedFields } from "../enter/own-environment.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
 import type { TypeFile } from "./send.ts";
@@ -31,12 +30,7 @@ export async function hereFields(
       `with --here, the included files of ${file.source.path} are not in the working directory; submit it from its own directory, or find them in $BLANKET_APP_TASK_RESULTS_DIRECTORY`,
     ]);
   }
-  if (stored === undefined || stepNamesOf(stored).length > 0) return fields;
-  // A node drops the timeout of a stored command, as `run --here` needs.
-  const { timeout } = stored;
-  return typeof timeout === "string" || typeof timeout === "number"
-    ? { ...fields, timeout }
-    : fields;
+  return fields;
 }
 
 function hasOutputs(table: unknown): boolean {

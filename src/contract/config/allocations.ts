@@ -19,7 +19,6 @@ import { described } from "./checked-table.ts";
 
 // The `[allocations.NAME]` tables.
 
-/** Tasks have a timeout of one hour by default, and must fit into what is left. */
 const wallTimeMsDefault = 4 * 3_600_000;
 /** The name is the start of its nodes' names. */
 const namePattern = /^[A-Za-z0-9][\w-]{0,31}$/;

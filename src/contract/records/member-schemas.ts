@@ -70,6 +70,7 @@ const member = Type.Object({
   inhibitorProblem: Type.Optional(text),
   temporary: Type.Optional(
     Type.Object({
+      untimedUntil: Type.Optional(milliseconds),
       closesAt: Type.Optional(milliseconds),
       endsAt: Type.Optional(milliseconds),
       hasWorked: Type.Optional(Type.Boolean()),

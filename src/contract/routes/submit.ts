@@ -28,7 +28,7 @@ export const SubmitBody = Type.Object(
     sealedEnvironment: Type.Optional(
       Type.Record(Type.String(), Type.String(), {
         description:
-          "The environment of the caller's shell. It is stored encrypted, never returned, and not compared for a `key`. It needs `cwd`, and only nodes that have that directory take the task, which has no default timeout. Its variable `BLANKET_CALLER` passes on a umask and soft limits, as in `uid=1000 umask=027 stack=unlimited`.",
+          "The environment of the caller's shell. It is stored encrypted, never returned, and not compared for a `key`. It needs `cwd`, and only nodes that have that directory take the task. Its variable `BLANKET_CALLER` passes on a umask and soft limits, as in `uid=1000 umask=027 stack=unlimited`.",
       }),
     ),
     secrets: Type.Optional(

@@ -16,7 +16,7 @@ import { taskTypeSchema, type TaskTypeDocument } from "./schema.ts";
 import { checkExposure, checkSecrets } from "./secrets.ts";
 import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
 import { adviseInType } from "./spellings.ts";
-import { relaxSteps, stepShapeProblems, type StepTables } from "./step-schema.ts";
+import { relaxSteps, stepShapeProblems } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
 import { readWorkflow } from "./workflow.ts";
 
@@ -54,7 +54,7 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
   const settings = readSettings(name, document, note);
   const type =
     document.command === undefined
-      ? readWorkflow(settings, document.steps as StepTables, report)
+      ? readWorkflow(settings, document, report)
       : readPlainType(settings, document.command, report);
   if (type === undefined) return refused(problems);
   checkSecrets(settings.secrets, new Set(type.variables.map((variable) => variable.name)), note);

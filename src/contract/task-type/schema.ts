@@ -13,7 +13,6 @@ import { scheduleTables } from "./schedules.ts";
 
 export const typeDefaults = {
   executor: "bash",
-  timeoutMs: 3_600_000,
   killGraceMs: 10_000,
   cleanupTimeoutMs: 600_000,
   priority: 0,
@@ -199,7 +198,7 @@ export const taskTypeSchema = Type.Object(
     ),
     timeout: Type.Optional(
       duration(
-        "The time from the start until SIGTERM: seconds or a duration such as 1h. 0 disables it. Default: 1h, so that a stuck task frees its slot.",
+        "The time from the start until SIGTERM: seconds or a duration such as 1h. 0 means none. Default: none, but 1h for wait_for.",
       ),
     ),
     kill_grace: Type.Optional(

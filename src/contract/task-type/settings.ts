@@ -23,7 +23,7 @@ export type Settings = Omit<TaskType, "command">;
 
 /** Reads the keys of a type file or of a step, other than commands, steps and schedules. */
 export function readSettings(name: string, document: TaskTypeDocument, note: Note): Settings {
-  const timeoutMs = readDuration("timeout", document.timeout, typeDefaults.timeoutMs, note);
+  const timeoutMs = readDuration("timeout", document.timeout, 0, note);
   const killGraceMs = readDuration(
     "kill_grace",
     document.kill_grace,

@@ -26,19 +26,15 @@ import { readCommand } from "./command.ts";
 import { checkPer } from "./concurrency.ts";
 import { checkDriverKeys, readDriver } from "./drivers/keys.ts";
 import { quoted } from "./messages.ts";
+import type { TaskTypeDocument } from "./schema.ts";
 import { checkExposure } from "./secrets.ts";
-import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
+import { checkMemoryGrowth, readSettings, type Settings } from "./settings.ts";
 import { readApproval, readConditions, readTemplates } from "./step-controls.ts";
 import { eachSourceOf, itemsStepOf, readArray, readGang } from "./step-items.ts";
 import type { StepTable } from "./step-schema.ts";
+import { readRepeats } from "./step-sensor.ts";
 import { readUses, usedVariables } from "./step-uses.ts";
 import type { Note } from "./variables.ts";
-
-const pollMsDefault = 30_000;
-const pollMsMin = 1_000;
-
-/** A sensor is limited by time, not by its number of tries. */
-const sensorAttempts = 2 ** 31 - 1;
 
 /** The command of a workflow, and the stand-in for one that has problems. */
 export const noCommand: Template = { source: "", parts: [] };
@@ -48,6 +44,8 @@ export interface StepSource {
   readonly table: StepTable;
   /** The table's own keys, without the workflow's defaults. */
   readonly own: Settings;
+  /** Whether the step or its file has the key `timeout`. */
+  readonly hasTimeout: boolean;
   readonly note: Note;
   readonly report: (problem: TypeProblem) => void;
 }
@@ -55,12 +53,14 @@ export interface StepSource {
 export function stepSource(
   name: string,
   table: StepTable,
+  file: Pick<TaskTypeDocument, "timeout">,
   reportInFile: StepSource["report"],
 ): StepSource {
   const report = ({ key, ...problem }: TypeProblem) =>
     reportInFile({ ...problem, key: key ? `steps.${name}.${key}` : `steps.${name}` });
   const note: Note = (key, message) => report({ key, message });
-  return { name, table, own: readSettings(name, table, note), note, report };
+  const hasTimeout = (table.timeout ?? file.timeout) !== undefined;
+  return { name, table, own: readSettings(name, table, note), hasTimeout, note, report };
 }
 
 /** Includes the steps that `each` and `same_node_as` name. */
@@ -380,19 +380,11 @@ function commandOf(settings: Settings, source: StepSource, key: "command" | "wai
 }
 
 function sensorType(settings: Settings, source: StepSource): TaskType {
-  const pollMs = readDuration("poll", source.table.poll, pollMsDefault, source.note);
-  if (pollMs < pollMsMin) source.note("poll", "poll is too short: use at least 1s.");
+  const repeats = readRepeats(source.table, source.hasTimeout ? settings : {}, source.note);
   return {
     ...changeUserFields(settings, notForSensors),
     command: commandOf(settings, source, "wait_for"),
     onLost: "rerun",
-    retry: {
-      attempts: sensorAttempts,
-      backoff: "constant",
-      delayMs: pollMs,
-      delayMsMax: pollMs,
-      jitterPercent: 0,
-      ...(settings.timeoutMs > 0 && { withinMs: settings.timeoutMs }),
-    },
+    ...repeats,
   };
 }

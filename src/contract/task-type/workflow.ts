@@ -6,6 +6,7 @@ import { stepsAbove } from "../../core/group/step-order.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskType, TypeProblem, Variable } from "../../core/task-type/task-type.ts";
 import { quoted } from "./messages.ts";
+import type { TaskTypeDocument } from "./schema.ts";
 import { checkSecrets } from "./secrets.ts";
 import type { Settings } from "./settings.ts";
 import { eachSourceOf, isArrayStep, itemsStepOf } from "./step-items.ts";
@@ -17,9 +18,10 @@ type Sources = ReadonlyMap<string, StepSource>;
 /** The result is only meaningful if nothing was reported. */
 export function readWorkflow(
   settings: Settings,
-  tables: StepTables,
+  file: TaskTypeDocument,
   report: (problem: TypeProblem) => void,
 ): TaskType | undefined {
+  const tables = file.steps as StepTables;
   const tooMany = countFault(Object.values(tables));
   if (tooMany !== undefined) {
     report({ key: "steps", message: tooMany });
@@ -30,7 +32,7 @@ export function readWorkflow(
     const key = isOptional ? "optional_outputs" : "outputs";
     report({ key, message: `a workflow has no files of its own: move ${key} into a step.` });
   }
-  const all = withLastSteps(tables).map(([name, table]) => stepSource(name, table, report));
+  const all = withLastSteps(tables).map(([name, table]) => stepSource(name, table, file, report));
   const sources = new Map(all.map((source) => [source.name, source]));
   checkReferences(sources);
   const secrets = [...new Set([settings, ...all.map(({ own }) => own)].flatMap((s) => s.secrets))];

@@ -7,7 +7,7 @@ import { countThatFit } from "../resources/room.ts";
 import { isGangMember } from "../spec/kinds.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import type { AllocationStatus, Offer } from "./allocation.ts";
-import { describeTimeout, usableMs } from "./wall-time.ts";
+import { usableMs } from "./wall-time.ts";
 
 // Decides how many jobs an allocation should have (docs/batch-systems.md#borrowing-whole-nodes).
 
@@ -30,8 +30,9 @@ export function tasksPerNode(offer: Offer, task: Wanted): number {
   return Math.min(offer.slots, countThatFit(task, room));
 }
 
+/** A new node also takes a task without a timeout, which has 0. */
 export function fitsWallTime(offer: Offer, timeoutMs: number): boolean {
-  return timeoutMs > 0 && timeoutMs <= timeoutMsMax(offer);
+  return timeoutMs <= timeoutMsMax(offer);
 }
 
 /** One of an allocation's jobs. Times are unix milliseconds. */
@@ -124,7 +125,7 @@ export function describeAllocation(
   const subject = `the allocation ${name}`;
   if (!fitsWallTime(status, timeoutMs)) {
     const most = formatDuration(timeoutMsMax(status));
-    return `${subject} takes timeouts up to ${most}, and ${describeTimeout(timeoutMs)}`;
+    return `${subject} takes timeouts up to ${most}, and the task's timeout is ${formatDuration(timeoutMs)}`;
   }
   if (pending > 0) {
     const nodes = pending === 1 ? "1 node" : `${pending} nodes`;

@@ -1,15 +1,7 @@
-import { formatDuration } from "../duration.ts";
-
 /** The end of the wall time is kept for handing over the last results. */
 const handoverMsMax = 60_000;
 
 /** The part of a wall time in which tasks can run. */
 export function usableMs(wallTimeMs: number): number {
   return wallTimeMs - Math.min(handoverMsMax, Math.ceil(wallTimeMs / 10));
-}
-
-export function describeTimeout(timeoutMs: number): string {
-  return timeoutMs === 0
-    ? "the task has no timeout"
-    : `the task's timeout is ${formatDuration(timeoutMs)}`;
 }

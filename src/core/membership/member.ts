@@ -18,6 +18,8 @@ export interface MemberGroup {
 
 /** The state of a temporary node. Times are unix milliseconds, and absent without a wall time. */
 export interface Temporary {
+  /** It takes tasks without a timeout until then, so that each gets most of its wall time. */
+  readonly untimedUntil?: number;
   /** Its tasks must have ended by then. */
   readonly closesAt?: number;
   /** The end of its wall time. */

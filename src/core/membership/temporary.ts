@@ -1,4 +1,4 @@
-import { usableMs, describeTimeout } from "../allocation/wall-time.ts";
+import { usableMs } from "../allocation/wall-time.ts";
 import { formatDuration } from "../duration.ts";
 import type { Outcome } from "../register/value.ts";
 import type { Member, Temporary } from "./member.ts";
@@ -33,12 +33,16 @@ export function interrupted(outcome: Outcome, why: string): Outcome {
 
 export function temporaryFrom({ wallTimeMs }: TemporarySettings, startedAt: number): Temporary {
   if (wallTimeMs === undefined) return {};
-  return { closesAt: startedAt + usableMs(wallTimeMs), endsAt: startedAt + wallTimeMs };
+  return {
+    untimedUntil: startedAt + Math.ceil(wallTimeMs / 10),
+    closesAt: startedAt + usableMs(wallTimeMs),
+    endsAt: startedAt + wallTimeMs,
+  };
 }
 
 /**
- * Why a task with this timeout (0 is none) could outlast the node, as a phrase that follows the
- * node's name. Undefined if it cannot.
+ * Why too little wall time is left for a task with this timeout (0 is none), as a phrase that
+ * follows the node's name. Undefined if the node takes it.
  */
 export function whyOutlasts(
   timeoutMs: number,
@@ -46,9 +50,13 @@ export function whyOutlasts(
   now: number,
 ): string | undefined {
   if (temporary?.closesAt === undefined) return undefined;
-  const leftMs = temporary.closesAt - now;
-  if (timeoutMs > 0 && timeoutMs <= leftMs) return undefined;
-  return `has ${formatDuration(leftMs)} of wall time left, and ${describeTimeout(timeoutMs)}`;
+  const { closesAt, untimedUntil } = temporary;
+  const isTaken = timeoutMs === 0 ? now <= (untimedUntil ?? 0) : now + timeoutMs <= closesAt;
+  if (isTaken) return undefined;
+  const left = `has ${formatDuration(closesAt - now)} of wall time left`;
+  if (timeoutMs > 0) return `${left}, and the task's timeout is ${formatDuration(timeoutMs)}`;
+  const rule = untimedUntil === undefined ? "" : " after the first tenth";
+  return `${left}, and takes no task without a timeout${rule}; give it a --timeout that fits`;
 }
 
 /** Long enough for a network fault to pass, because removal loses the node's unsent results. */

@@ -3,14 +3,10 @@ import { keeperDriverName } from "../driver/names.ts";
 import { BlanketError } from "../errors.ts";
 import { fixedPorts, isPortResource, portResources } from "../resources/ports.ts";
 import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
-import { isSubmittedType } from "./submitted-file.ts";
 import { changeUserFields, type UserFields } from "./user-fields.ts";
 
 interface Spec extends UserFields {
-  readonly type: string;
   readonly workflow?: object;
-  readonly schedule?: unknown;
-  readonly member?: { readonly step?: string };
   readonly retry: { readonly attempts: number };
   readonly files: readonly FileReference[];
 }
@@ -33,14 +29,9 @@ export function withStreamOptions<T extends Spec>(given: T): T {
   });
   const field = (["tty", "interactive", "ports"] as const).find((name) => spec[name]);
   if (sealedEnvironmentOf(spec) !== undefined && !spec.interactive && !spec.workflow)
-    return { ...(!keepsTimeout(spec) && { timeoutMs: 0 }), ...withSealedDriver(spec) };
+    return withSealedDriver(spec);
   if (field === undefined) return spec;
   return { ...withLocalDriver(spec, field), ...(spec.interactive && interactiveFields(spec)) };
-}
-
-/** `run --here` has no default timeout, but a file, a step and a schedule's run keep theirs. */
-function keepsTimeout({ type, schedule, member }: Spec): boolean {
-  return isSubmittedType(type) || schedule !== undefined || member?.step !== undefined;
 }
 
 /** @throws FIELD_INVALID if the driver cannot pass on a sealed environment */
@@ -55,12 +46,12 @@ function withLocalDriver<T extends Spec>(spec: T, field: string, what = field): 
   throw refused(field, `${what} is not supported with the driver ${driver}; remove one of them`);
 }
 
-function interactiveFields({ retries, stdin, retry, timeoutMs = 0 }: Spec) {
+function interactiveFields({ retries, stdin, retry }: Spec) {
   if (retries)
     throw refused("retries", "an interactive task cannot read its input twice; remove retries");
   if (stdin !== undefined)
     throw refused("stdin", "an interactive task reads its input from its client; remove stdin");
-  return { timeoutMs, retry: { ...retry, attempts: 1 } };
+  return { retry: { ...retry, attempts: 1 } };
 }
 
 function refused(field: string, problem: string): BlanketError {

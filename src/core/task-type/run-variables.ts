@@ -34,7 +34,8 @@ export function secretsOf(type: TaskType | undefined, step: string | undefined):
   return (type && typeOfStep(type, step))?.secrets ?? [];
 }
 
-function typeOfStep(type: TaskType, step: string | undefined): TaskType | undefined {
+/** The type itself without `step`. Undefined if it has no such inline step. */
+export function typeOfStep(type: TaskType, step: string | undefined): TaskType | undefined {
   if (step === undefined) return type;
   const work = type.steps?.find(({ name }) => name === step)?.work;
   return work?.kind === "inline" ? work.type : undefined;

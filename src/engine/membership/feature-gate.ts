@@ -51,6 +51,13 @@ export function featuresSomeNodeLacks(
   return [...new Set(liveNodes(deps).flatMap((node) => missingFeatures(required, node.features)))];
 }
 
+/** Also counts the members that are away, because they may return and take a task. */
+export function someMemberLacks({ members }: FeatureGateDeps, feature: string): boolean {
+  return members
+    .all()
+    .some(({ status, member }) => status !== "retired" && !member.features?.includes(feature));
+}
+
 /** The names of the members that last ran a release which this one refuses. */
 export function outdatedMembers({ members }: FeatureGateDeps): readonly string[] {
   return members

@@ -1,7 +1,10 @@
 import { describeAllocation } from "../../core/allocation/plan.ts";
+import { untimedFeature } from "../../core/features.ts";
+import type { Member } from "../../core/membership/member.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { needsOf } from "../../core/spec/needs.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { timeoutOf, type WallTimeDeps, whyOutlastsNode } from "../execution/wall-time.ts";
 
 /**
@@ -14,7 +17,7 @@ export function withBorrowedNodes(
   groups: readonly WorkerGroup[],
   explain: (groups: readonly WorkerGroup[]) => string,
 ): string {
-  const { members, options, ports } = deps;
+  const { members, options } = deps;
   const live = [options.nodeId, ...members.others()].flatMap(
     (id) => members.find(id)?.member ?? [],
   );
@@ -26,16 +29,22 @@ export function withBorrowedNodes(
   const why = explain(usable);
   if (why === "") return why;
   const { spec } = record.decided;
-  const allocations = live.flatMap((member) => member.allocations ?? []);
-  const plans = allocations.flatMap((status) => {
-    const timeoutMs = timeoutOf(ports, spec);
-    if (timeoutMs === undefined) return [];
-    return describeAllocation(status, spec, timeoutMs, ports.clock.now()) ?? [];
-  });
+  const plans = live.flatMap((member) => allocationPlans(deps, member, spec));
   const [first] = short;
   // Without those nodes, the reason would say that no node has the task's tags.
   const isOnlyShort = short.length > 0 && members.eligible(needsOf(spec)).length === short.length;
   return [isOnlyShort ? [] : why, first ? `${first.name} ${first.why}` : [], plans]
     .flat()
     .join("; ");
+}
+
+function allocationPlans({ ports }: WallTimeDeps, member: Member, spec: TaskSpec): string[] {
+  const { name, features, allocations = [] } = member;
+  const timeoutMs = allocations.length === 0 ? undefined : timeoutOf(ports, spec);
+  if (timeoutMs === undefined) return [];
+  const plans = allocations.flatMap(
+    (status) => describeAllocation(status, spec, timeoutMs, ports.clock.now()) ?? [],
+  );
+  if (plans.length === 0 || timeoutMs > 0 || features?.includes(untimedFeature)) return plans;
+  return [`${name} borrows nodes only for tasks with a timeout; set --timeout, or upgrade ${name}`];
 }

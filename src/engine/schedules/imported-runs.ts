@@ -16,7 +16,7 @@ import type { Members } from "../membership/members.ts";
  */
 export function taskToSubmit(members: Members, definition: ScheduleDefinition): TaskTemplate {
   const { task } = definition;
-  if (isAlways(definition)) return { timeoutMs: 0, ...task };
+  if (isAlways(definition)) return task;
   if (!runsAsUnderCron(definition)) return task;
   const isOffered = members.all().some(({ member, status }) => {
     const jobs = member.drivers?.find(({ name }) => name === crontabDriverName)?.jobs;

@@ -2,6 +2,7 @@ import type { Person } from "../../core/access/owner.ts";
 import { checkedAs } from "../../core/access/person.ts";
 import { pickTaskDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { untimedFeature } from "../../core/features.ts";
 import { asGang } from "../../core/gang/gang.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { sealedEnvironmentOf, secretNamesOf } from "../../core/spec/file-reference.ts";
@@ -9,11 +10,14 @@ import { isPlanFile } from "../../core/spec/group-files.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/spec/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/spec/submission.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
-import { changeUserFields, mergeLabels, pickUserFields } from "../../core/spec/user-fields.ts";
+import { mergeLabels, pickUserFields } from "../../core/spec/user-fields.ts";
+import { typeOfStep } from "../../core/task-type/run-variables.ts";
+import type { TaskType } from "../../core/task-type/task-type.ts";
 import { withSealedEnvironment } from "../../core/task/sealed-environment.ts";
 import { staying } from "../../core/task/stay.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { callNode, nodeAway } from "../membership/call-node.ts";
+import { someMemberLacks } from "../membership/feature-gate.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
 import { type CheckFileDeps, specOfFile } from "./check-file.ts";
@@ -90,8 +94,9 @@ export async function localSpec(
   checkStep?: CheckStep,
 ): Promise<TaskSpec> {
   const { gang } = submission;
-  const spec = specOf(deps, submission, submittedBy, context);
   const type = deps.ports.types.lookup(submission.type)?.type;
+  const plain = specOf(deps, submission, submittedBy, context);
+  const spec = spellingOutNoTimeout(deps, plain, type && typeOfStep(type, context.step));
   assertDriverSpelled(deps, spec.driver);
   if (gang !== undefined) assertDriverRunsGangs(deps, spec.driver);
   // A workflow's resources are checked in its steps, each with its own driver.
@@ -107,6 +112,16 @@ export async function localSpec(
           checkStep ?? stepChecker(deps, submittedBy),
         );
   return gang === undefined ? planned : asGang(planned, gang);
+}
+
+/**
+ * A node reads the timeout from its own copy of the type, and one without the feature finds an hour
+ * there. Other specs leave the field out, so that they follow a timeout that their type gets later.
+ */
+function spellingOutNoTimeout(deps: CheckedSpecDeps, spec: TaskSpec, type?: TaskType): TaskSpec {
+  const isUntimed = type?.timeoutMs === 0 && type.steps === undefined;
+  if (!isUntimed || spec.timeoutMs !== undefined) return spec;
+  return someMemberLacks(deps, untimedFeature) ? { ...spec, timeoutMs: 0 } : spec;
 }
 
 /** A plan depends only on the names of the run's secrets, so a new value repeats no step. */
@@ -140,8 +155,5 @@ export async function scheduledSpec(
     ...context,
     isSealed: true,
   });
-  // A run without a timeout could hold up all later ticks.
-  return changeUserFields(withSealedEnvironment(spec, sealed), {
-    timeoutMs: spec.timeoutMs ?? null,
-  });
+  return withSealedEnvironment(spec, sealed);
 }

@@ -55,7 +55,7 @@ export function formType(view: TaskTypeView): FormType {
     channels: channelsOf(file["notify"]),
     defaults: {
       priority: textOf(file["priority"]) ?? "0",
-      timeout: durationText(parseDuration(textOf(view.timeout) ?? "1h") ?? 0),
+      timeout: durationText(parseDuration(textOf(view.timeout) ?? "0") ?? 0),
       killGrace: durationText(parseDuration(textOf(file["kill_grace"]) ?? "10s") ?? 0),
       retries: String(Number(tableOf(file["retry"])["attempts"] ?? 1) - 1),
       onLost: textOf(file["on_lost"]) ?? "hold",

@@ -1,4 +1,3 @@
-import { typeDefaults } from "../../../src/contract/task-type/schema.ts";
 import { sameData } from "../../../src/core/compare.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
 import { valueIn } from "../../../src/core/named/named.ts";
@@ -16,6 +15,9 @@ import type { Machine } from "../host/machine.ts";
 import { createSimCalendar, disputedOffsetMs, disputedZone } from "../host/sim-calendar.ts";
 import { isUnreadable } from "./copies.ts";
 import type { TaskBook } from "./task-facts.ts";
+
+/** How long a run without a timeout holds up its schedule, at least, after its node was lost. */
+const outwaitedMs = 12 * 3_600_000;
 
 /** Follows each revision of each schedule to the disks, and compares it with the one before. */
 export interface ScheduleBook {
@@ -164,7 +166,7 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
       turns.add(turn);
       for (const [other, { rev, outbox }] of outboxes.get(`${id} ${createdAt}`) ?? []) {
         if (rev >= decided.value.rev || outbox.runs.some(({ node }) => node)) continue;
-        if (retryingUntil - outbox.createdAt >= typeDefaults.timeoutMs) outwaited.add(other);
+        if (retryingUntil - outbox.createdAt >= outwaitedMs) outwaited.add(other);
         else if (isGoing(other)) return `a retry was allowed while ${other} ran (I58)`;
       }
       return undefined;
@@ -186,7 +188,7 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
       for (const each of outbox.runs) known.set(runId(sha256, outbox, each), { rev, outbox });
       for (const [other, { outbox: own }] of earlier) {
         // No run takes that long, but a clock can jump.
-        if (outbox.createdAt - own.createdAt >= typeDefaults.timeoutMs) outwaited.add(other);
+        if (outbox.createdAt - own.createdAt >= outwaitedMs) outwaited.add(other);
         else if (isGoing(other)) return `the run ${next} was decided while ${other} ran (I58)`;
       }
       return undefined;

@@ -70,7 +70,7 @@ class Executor(concurrent.futures.Executor):
             raise TypeError(f"an executor does not take {max(refused)}=")
         if misplaced := options.keys() & {"url", "token", "context", "patience"}:
             raise TypeError(f"pass client=Client({min(misplaced)}=...) instead")
-        fields = {"type": "bash_task", "timeout": 0, "onLost": on_lost} | fields_of(options)
+        fields = {"type": "bash_task", "onLost": on_lost} | fields_of(options)
         client = client or Client()
         self._template = Template(client, fields, python, requirements, modules, files, gitignore)
         self._patience = client._cluster.patience

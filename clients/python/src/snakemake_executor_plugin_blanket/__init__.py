@@ -89,7 +89,7 @@ class Executor(RemoteExecutor):  # type: ignore[misc]
                 memory=size.memory or None,
                 gpus=size.gpus or None,
                 gpu_model=model,
-                timeout=seconds,
+                timeout=seconds or None,
                 tags=tags or None,
                 pool=job.resources.get("blanket_pool"),
                 on_lost=job.resources.get("blanket_on_lost"),

@@ -31,10 +31,11 @@ def capacities(
         is_away = node["state"] in ("dead", "left")
         if node.get("leaving") or (is_away and "temporary" in node):
             continue
+        # It takes a task without a timeout only early in its wall time.
         if node.get("temporary", {}).get("endsAt") and not timeout_seconds:
             continue
         for allocation in node.get("allocations", ()):
-            if needed <= set(allocation["tags"]) and 0 < timeout_seconds < allocation["wallTime"]:
+            if needed <= set(allocation["tags"]) and timeout_seconds < allocation["wallTime"]:
                 yield None
         has_slots = node["slots"]["total"] > 0 or "autoSlots" in node
         if not node.get("resources"):

@@ -12,11 +12,9 @@ const ruleOptions = ["on", "overdue", "afterFailures"] as const;
 const noDefault = "Set default = true on a channel in a node's config, and restart that node.";
 
 /** The type of a schedule's task, with the defaults that its runs get. */
-export function useScheduledType(name: string, when: string): FormType | undefined {
+export function useScheduledType(name: string): FormType | undefined {
   const view = useQuery("GET /task_type/", {}, rarely).data?.find((one) => one.name === name);
-  const type = view && formType(view);
-  if (type === undefined || when.trim() !== "@always") return type;
-  return { ...type, defaults: { ...type.defaults, timeout: "0" } };
+  return view && formType(view);
 }
 
 export function AlertFields({
@@ -24,7 +22,7 @@ export function AlertFields({
   change,
   problems,
 }: FormProps & { readonly problems: Problems | undefined }) {
-  const type = useScheduledType(typeOf(form), form.when);
+  const type = useScheduledType(typeOf(form));
   const channels = useQuery("GET /channel/", {}, rarely).data;
   const defaults = channels?.filter(({ isDefault }) => isDefault).map(({ name }) => name);
   const inherited = type?.channels ?? defaults;

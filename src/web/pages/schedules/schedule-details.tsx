@@ -211,8 +211,8 @@ function alertsText({ alerts, isFileUnread, task }: ScheduleView): string {
 }
 
 function Template({ schedule }: { readonly schedule: ScheduleView }) {
-  const { task, owner, account, when } = schedule;
-  const stored = useScheduledType(task.type, when);
+  const { task, owner, account } = schedule;
+  const stored = useScheduledType(task.type);
   const inherited = stored?.defaults.timeout;
   const { type, environment, tags, labels = {}, uploads = [], cwd } = task;
   const timeout = task.timeout === undefined ? inherited : durationText(task.timeout * 1_000);

@@ -4,7 +4,6 @@ import { api } from "../../api/request.ts";
 import { documentOf, tomlOf } from "./document.ts";
 
 const template = `description = "Greets someone"
-timeout = "10m"
 
 command = '''
 echo "Hello, $NAME"

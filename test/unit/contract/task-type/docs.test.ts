@@ -71,7 +71,7 @@ describe("the pages on task types", () => {
   it("the reference tells the true defaults", () => {
     const { retry } = typeDefaults;
     expect(shown("executor")).toBe(typeDefaults.executor);
-    expect(parseDuration(shown("timeout"))).toBe(typeDefaults.timeoutMs);
+    expect(parseDuration(shown("cleanup.timeout"))).toBe(typeDefaults.cleanupTimeoutMs);
     expect(parseDuration(shown("kill_grace"))).toBe(typeDefaults.killGraceMs);
     expect(Number(shown("priority"))).toBe(typeDefaults.priority);
     expect(shown("on_lost")).toBe(typeDefaults.onLost);

@@ -32,7 +32,7 @@ describe("parseTaskType", () => {
       name: "render",
       command: { source: "true", parts: [{ kind: "text", text: "true" }] },
       executor: "bash",
-      timeoutMs: 3_600_000,
+      timeoutMs: 0,
       killGraceMs: 10_000,
       tags: [],
       priority: 0,

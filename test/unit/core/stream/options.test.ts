@@ -24,10 +24,9 @@ test("options that are off leave no trace", () => {
   expect(applied(off)).toEqual({ retry: { attempts: 3 }, files: [], driver: "slurm" });
 });
 
-test("an interactive task has one attempt, and no timeout unless it is given one", () => {
-  const expected = { interactive: true, timeoutMs: 0, retry: { attempts: 1 } };
+test("an interactive task has one attempt", () => {
+  const expected = { interactive: true, retry: { attempts: 1 } };
   expect(applied({ here: true })).toMatchObject(expected);
-  expect(applied({ interactive: true, timeoutMs: 5 }).timeoutMs).toBe(5);
   expect(applied({ tty: true }).retry.attempts).toBe(3);
 });
 

@@ -49,10 +49,10 @@ async function withEndedRun() {
 test.each(["find", "list"])("%s and a schedule say the same after a restart", async (view) => {
   const { lab, run, show } = await withEndedRun();
   const { alerts } = await show();
-  expect([run.timeout, alerts.to]).toEqual([3_600, ["ops"]]);
+  expect([run.timeout, alerts.to]).toEqual([7_200, ["ops"]]);
   await lab.restartAll();
   const [shown] = view === "find" ? [await lab.find(run)] : await lab.list({});
-  expect(shown).toMatchObject({ id: run.id, timeout: 3_600 });
+  expect(shown).toMatchObject({ id: run.id, timeout: 7_200 });
   expect(shown).not.toHaveProperty("isFileUnread");
   expect((await show()).alerts).toEqual(alerts);
 });

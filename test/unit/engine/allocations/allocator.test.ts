@@ -90,3 +90,12 @@ test("a node that dies with its job is removed at once", async () => {
   await cluster.until("it is removed", async () => (await nodes()).length === 2);
   expect(await cluster.jobs()).toHaveLength(1);
 });
+
+test("a task without a timeout causes a job, and runs on its node", async () => {
+  const cluster = await start();
+  const { id } = await cluster.submit("otter", 0, { tags: ["big"] });
+  await cluster.pass(5_000);
+  const [job] = await cluster.jobs();
+  await cluster.join(job.id);
+  expect(await cluster.reaches("otter", id, "SUCCESS")).toMatchObject({ timeout: 0 });
+});

@@ -70,17 +70,21 @@ test("it takes only tasks that end within its wall time, and says why", async ()
   const spot = temporary({ wallTimeMs: 100_000, idleTimeoutMs: 10 * minute });
   const cluster = await startVirtualCluster({ rabbit: login, spot });
   const departs = await join(cluster, "spot");
-  const endless = await cluster.submit("rabbit", 0, { timeoutMs: 0 });
+  await cluster.reaches("rabbit", (await cluster.submit("rabbit", 0)).id, "SUCCESS");
+  await cluster.pass(10_000);
+  const endless = await cluster.submit("rabbit", 0);
   const long = await cluster.submit("rabbit", 0, { timeoutMs: 95_000 });
   const short = await cluster.submit("rabbit", 0, { timeoutMs: minute });
   await cluster.reaches("rabbit", short.id, "SUCCESS");
   const why = (id: string) => cluster.ask("rabbit", (control) => control.why(id));
-  expect((await why(endless.id)).summary).toMatch(/^spot has .* left, and the task has no timeout/);
+  expect((await why(endless.id)).summary).toMatch(
+    /^spot has .* left, and takes no task without a timeout/,
+  );
   expect((await why(long.id)).nodes[1].reason).toMatch(/timeout is 1m 35s/);
   await cluster.ask("rabbit", (control) => control.edit(long.id, { timeoutMs: 5_000 }));
   await cluster.reaches("rabbit", long.id, "SUCCESS");
   expect(await departs()).toEqual({ reason: "its wall time is nearly over" });
-  expect(cluster.starts("spot")).toBe(2);
+  expect(cluster.starts("spot")).toBe(3);
 });
 
 test("on TERM its running tasks follow on_lost, and their logs are handed over", async () => {

@@ -258,7 +258,6 @@ describe("a schedule", () => {
     expect(saved.schedule.task).not.toHaveProperty("uploads");
     const run = await cluster.started("tick");
     expect(run.environment["PASSWORD"]).toBe(password);
-    expect((await cluster.find(run)).timeout).toBeGreaterThan(0);
     expect(JSON.stringify([saved, await backUp(cluster)])).not.toContain(password);
 
     const edit = (change) => cluster.as("ben", (api) => api.editSchedule("tick", change, "ben"));
