@@ -14,11 +14,3 @@ export function timeoutText({ timeout, timeoutMax, isFileUnread }: Timed): strin
   if (timeout === timeoutMax) return `${text}; only an admin can extend it`;
   return `${text}, of at most ${formatDuration(timeoutMax * 1_000)}`;
 }
-
-/** For an edit or a retry that names no timeout, and may have brought a task under the limit. */
-export function limitWarnings(tasks: readonly Timed[]): readonly string[] {
-  const limits = tasks
-    .filter(({ timeout, timeoutMax }) => timeout === timeoutMax)
-    .map(({ timeout }) => formatDuration(timeout * 1_000));
-  return [...new Set(limits)].map((limit) => `timeout_max limits the task to ${limit}`);
-}

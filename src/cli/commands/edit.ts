@@ -2,7 +2,6 @@ import type { Client } from "../../client/client.ts";
 import type { TaskChanges } from "../../client/edit.ts";
 import { withoutSlashes } from "../../client/uploads/upload-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { limitWarnings } from "../../present/timeout.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
@@ -22,7 +21,7 @@ import { envFileFlag, gitignoreFlags, readVariables, readSecretFlag } from "../f
 import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
-import { print, sayWarnings } from "../terminal/terminal.ts";
+import { print } from "../terminal/terminal.ts";
 import { editText } from "../terminal/text-editor.ts";
 import { replacementIn } from "../type-file/word.ts";
 
@@ -101,7 +100,6 @@ export class Edit extends Command {
           client.editTask(id, edit, { ...options, files }),
         );
     await warnOfLeftovers(task, flags);
-    if (changes.preemptible === false) sayWarnings(limitWarnings([task]));
     const done = task.state === "RUNNING" && task.group === null ? ", with the change" : "";
     await print(flags.json ? asJson(task) : `${taskSentence(task, Date.now())}${done}\n`);
   }

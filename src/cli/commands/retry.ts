@@ -4,7 +4,6 @@ import { hasCode } from "../../client/failures.ts";
 import { withFiles } from "../../client/uploads/with-uploads.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { limitWarnings } from "../../present/timeout.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { followToEnd } from "../actions/submit.ts";
 import { idsArgument } from "../actions/task-ids.ts";
@@ -110,7 +109,6 @@ export class Retry extends Command {
     );
     fromFile.sayIfUnchanged(tasks);
     warnOfChangedSchedules(tasks);
-    if (flags.timeout === undefined && !dryRun) sayWarnings(limitWarnings(tasks));
     if (!flags.fresh && !quiet && !json) await sayResumed(client, tasks, dryRun);
     await saySkipped(client, tasks, args.id, flags);
     await warnOfLeftovers(tasks[0], flags);

@@ -32,7 +32,6 @@ import {
 } from "../../core/schedule/view.ts";
 import { sleep } from "../../core/sleep.ts";
 import { secretUploadsOf, undated } from "../../core/spec/file-reference.ts";
-import { isAlways } from "../../core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
 import { rightsWarnings, underRights } from "../access/task-rights.ts";
@@ -54,7 +53,7 @@ import { scheduleStatus, type ScheduleStatusDeps } from "../schedules/status.ts"
 import { assertStepsGetVariables } from "../submission/ambiguity.ts";
 import { assertDriversRunPerson } from "../submission/check-person.ts";
 import { scheduledSpec } from "../submission/checked-spec.ts";
-import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "../submission/timeout-max.ts";
+import { assertAllTimeouts, underTimeoutMax } from "../submission/timeout-max.ts";
 import { assertDeclared } from "./input-rules.ts";
 import {
   assertDirectoryShared,
@@ -246,7 +245,7 @@ async function save(
     if (deps.options.strictEnvironment === true) await assertDeclared(deps, next.definition.task);
     const asked = await scheduledSpec(deps, next.definition.task, by, next);
     const spec = underTimeoutMax(deps, withPerson(underRights(asked, next.rights), next));
-    if (!isAdmin(settings)) assertOwnTimeout(deps, spec);
+    if (!isAdmin(settings)) await assertAllTimeouts(deps, spec);
     assertClusterSupports(deps, spec);
     await assertDriversRunPerson(ports, spec);
     await assertDirectoryShared(deps, spec, next.definition.nodes);
@@ -260,10 +259,6 @@ async function save(
       ...mailWarnings(deps, spec),
       ...(spec.notify ? [] : defaultWarnings(deps, next)),
       ...rightsWarnings(asked, next.rights),
-      ...(await timeoutWarnings(
-        deps,
-        isAlways(next.definition) ? { timeoutMs: 0, ...spec } : spec,
-      )),
     ];
     return next;
   });

@@ -49,7 +49,7 @@ import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
-import { assertOwnTimeout, timeoutWarnings, underTimeoutMax } from "./timeout-max.ts";
+import { assertAllTimeouts, underTimeoutMax } from "./timeout-max.ts";
 
 interface SubmitterDeps extends LinkedSpecDeps {
   readonly ports: EnginePorts;
@@ -180,15 +180,14 @@ async function checkAll(
       ? linked
       : withRequirements({ ...linked, publishTo }, [...(linked.requires ?? []), "notify"]);
   const spec = underTimeoutMax(deps, withPerson(underRights(asked, rights), person));
-  assertOwnTimeout(deps, spec);
+  await assertAllTimeouts(deps, spec);
   assertFileIsClear(deps, spec);
   assertStepsGetVariables(deps, spec);
   assertClusterSupports(deps, spec);
   if (spec.account !== undefined) await assertDriversRunPerson(deps.ports, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
-  const ofTimeout = spec.timeoutMsMax === undefined ? [] : await timeoutWarnings(deps, spec);
-  return { submission, spec, warnings: [...rightsWarnings(asked, rights), ...ofTimeout] };
+  return { submission, spec, warnings: rightsWarnings(asked, rights) };
 }
 
 function keyedId({ ports }: SubmitterDeps, { key, account }: TaskSpec): TaskId | undefined {

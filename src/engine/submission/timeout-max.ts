@@ -1,18 +1,12 @@
 // Gives tasks the limit of `timeout_max`. `core/spec/timeout-max.ts` says what it does to them.
 
 import type { Rights } from "../../core/access/owner.ts";
-import { formatDuration } from "../../core/duration.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { assertFileTimeouts } from "../../core/rights/file-timeouts.ts";
 import { isAdmin } from "../../core/rights/privacy.ts";
 import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
-import {
-  assertTimeoutAllowed,
-  boundedTimeout,
-  extendedTo,
-  withTimeoutMax,
-} from "../../core/spec/timeout-max.ts";
+import { assertTimeoutAllowed, extendedTo, withTimeoutMax } from "../../core/spec/timeout-max.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { typeOfTask } from "../execution/wall-time.ts";
@@ -35,11 +29,11 @@ export function underTimeoutMax(deps: Deps, spec: TaskSpec): TaskSpec {
 }
 
 /**
- * Refuses a task whose own timeout is too long. One without a timeout gets the limit instead,
- * unless an edit asks for that, because the response to an edit has no warnings.
+ * Refuses a task whose timeout the limit would cut short. One without a timeout gets the limit,
+ * unless an edit asks for none.
  * @throws SCOPE_EXCEEDED
  */
-export function assertOwnTimeout(
+function assertOwnTimeout(
   deps: Deps,
   spec: TaskSpec,
   edit: TaskEdit = {},
@@ -47,7 +41,7 @@ export function assertOwnTimeout(
 ): void {
   if (spec.timeoutMsMax === undefined) return;
   assertOwnFile(deps.ports, spec);
-  const askedMs = edit.timeoutMs ?? (spec.timeoutMs || undefined);
+  const askedMs = edit.timeoutMs ?? writtenTimeout(deps.ports, spec);
   if (askedMs === undefined) return;
   const obstacle = spec.array?.pack ? "a packed array" : neverPreempted(spec);
   assertTimeoutAllowed(spec, askedMs, { obstacle: isRunning ? "a running task" : obstacle });
@@ -105,28 +99,26 @@ function byAdmin(deps: Deps, spec: TaskSpec, { timeoutMs }: TaskEdit): TaskSpec 
   return withTimeoutMax(spec, limitMs && extendedTo(limitMs, timeoutMs ?? limitMs));
 }
 
-/** Tells the submitter if the limit lowers the timeout of the task, a step or a cleanup. */
-export async function timeoutWarnings(deps: Deps, spec: TaskSpec): Promise<readonly string[]> {
+/** Like `assertOwnTimeout`, and also for the steps of a workflow. @throws SCOPE_EXCEEDED */
+export async function assertAllTimeouts(deps: Deps, spec: TaskSpec): Promise<void> {
   const { timeoutMsMax } = spec;
-  if (timeoutMsMax === undefined) return [];
-  const commands = (await specsWithin(deps.ports, spec)).filter(({ workflow }) => !workflow);
-  const lowered = commands.flatMap((each) => {
-    const name = spec.workflow ? `the step ${each.step ?? `of type ${each.type}`}` : "the task";
-    return loweredIn(deps.ports, { ...each, timeoutMsMax }, name);
-  });
-  const [first, ...more] = new Set(lowered);
-  const subject = more.length === 0 ? first : `${first} and ${more.length} more`;
-  return first ? [`timeout_max limits ${subject} to ${formatDuration(timeoutMsMax)}`] : [];
+  if (timeoutMsMax === undefined) return;
+  assertOwnTimeout(deps, spec);
+  const [, ...steps] = await specsWithin(deps.ports, spec);
+  for (const step of steps) {
+    const timeoutMs = writtenTimeout(deps.ports, step);
+    // A sensor holds no slot between its tries, and its timeout is for all of them.
+    if (timeoutMs === undefined || isSensor(step.retry)) continue;
+    const subject = `the step ${step.step ?? `of type ${step.type}`}`;
+    const obstacle = neverPreempted(step);
+    assertTimeoutAllowed({ ...step, timeoutMsMax }, timeoutMs, { subject, obstacle });
+  }
 }
 
-/** A type that this node lacks counts as one without a timeout. */
-function loweredIn(ports: EnginePorts, spec: TaskSpec, name: string): readonly string[] {
-  const type = typeOfTask(ports, spec);
-  const ownMs = spec.timeoutMs ?? type?.timeoutMs ?? 0;
-  // A sensor holds no slot between its tries, and its timeout is for all of them.
-  if (boundedTimeout(spec, ownMs) !== ownMs && !isSensor(spec.retry)) return [name];
-  const cleanupMs = type?.cleanup?.timeoutMs;
-  if (cleanupMs === undefined) return [];
-  const isKept = boundedTimeout({ ...spec, preemptible: false }, cleanupMs) === cleanupMs;
-  return isKept ? [] : [`the cleanup of ${name}`];
+/** The timeout of the task or its type. Undefined if it has none, or if this node lacks the type. */
+function writtenTimeout(ports: EnginePorts, spec: TaskSpec): number | undefined {
+  // The key of a workflow is only a default for its steps, and nobody submits a cleanup.
+  const followsType = !spec.workflow && !spec.cleanupOf && !isSensor(spec.retry);
+  const ofType = followsType ? typeOfTask(ports, spec)?.timeoutMs : undefined;
+  return (spec.timeoutMs ?? ofType) || undefined;
 }

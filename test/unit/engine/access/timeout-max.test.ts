@@ -50,14 +50,17 @@ it.each([{ own: true }, { types: ["long", "day", "brief"] }, {}])(
     const { ada, admin, apply, ended } = await start(undefined, limits);
     await apply("day", 'command = "hang"\ntimeout = "1d"');
     await apply("brief", 'command = "hang"\ntimeout = 1');
-    for (const fields of [{}, { type: "day" }, { type: "brief", timeoutMs: 0 }]) {
+    for (const fields of [{}, { type: "day", timeoutMs: 0 }]) {
       const { task, warnings } = await ada.ask(fields);
-      expect(warnings).toEqual(["timeout_max limits the task to 3s"]);
+      expect(warnings).toEqual([]);
       expect(await ended(task)).toMatchObject(atLimit);
     }
     expect(await ada.ask({ type: "brief" })).toMatchObject({ task: { timeout: 1 }, warnings: [] });
     expect(await ada.ask({ timeoutMs: 3_000 })).toMatchObject({ warnings: [] });
     await refused(ada.ask({ timeoutMs: 3_001 }));
+    await refused(ada.ask({ type: "day" }));
+    await refused(ada.schedule("daily", "@daily", { type: "day" }));
+    expect(await ada.submit({ type: "day", timeoutMs: 2_000 })).toMatchObject({ timeout: 2 });
     expect(await ada.submit({ preemptible: true })).toMatchObject({ timeout: 0 });
     expect(await admin.submit()).toMatchObject({ timeout: 0 });
     expect((await ended(await ada.submit(range(1)))).state).toBe("ERROR");
@@ -69,13 +72,14 @@ it("binds nested steps, gangs, cleanups, children, and a type that changes later
   await apply("tidy", 'command = "hang"\ntimeout = 0\n[cleanup]\ncommand = "hang"\ntimeout = 0');
   await apply("inner", '[steps.a]\ntype = "tidy"\ntimeout = "1d"\n[steps.b]\ncommand = "hang"');
   await apply("outer", '[steps.x]\ntype = "inner"');
+  await refused(ada.ask({ type: "outer" }));
+  await apply("inner", '[steps.a]\ntype = "tidy"\n[steps.b]\ncommand = "hang"');
   await apply("brief", 'command = "hang"\ntimeout = 1');
   const waiting = await ada.submit({ type: "brief", ...far });
   await apply("brief", 'command = "hang"\ntimeout = 0');
   await ada.edit(waiting, { tags: [] });
   await holderOf((await started("hang")).environment.BLANKET_SUBMITTER_TOKEN).submit();
-  const { warnings } = await ada.ask({ type: "outer", ...range(1) });
-  expect(warnings).toEqual([expect.stringContaining("and 1 more to 3s")]);
+  await ada.submit({ type: "outer", ...range(1) });
   await ada.submit({ gang: 1 });
   await pass(12_000);
   expect(runsOf("hang")).toHaveLength(6);
@@ -132,7 +136,7 @@ it("binds earlier schedules and retries, from the setting of another node", asyn
   expect(await ended(await started("hang"))).toMatchObject(atLimit);
   expect(await admin.as((api) => api.runSchedule("old", "x"))).toMatchObject([{ timeout: 3 }]);
   await refused(ada.schedule("new", "@daily", { timeoutMs: 9_000 }));
-  expect((await ada.schedule("new", "@daily")).warnings).toHaveLength(1);
+  expect((await ada.schedule("new", "@daily")).warnings).toEqual([]);
   script.bad = script.hang;
   await ended(await ada.retry(run));
   expect(await ended(runsOf("bad")[1])).toMatchObject(atLimit);
@@ -207,7 +211,7 @@ it("takes the timeouts in a submitted file as the caller's own", async () => {
   const { task, warnings } = await ada.ask(
     await file('[steps.a]\ncommand = "hang"\ntimeout = 0\narray = "1-1"'),
   );
-  expect(warnings).toEqual(["timeout_max limits the step a to 3s"]);
+  expect(warnings).toEqual([]);
   expect(await ended(await started("hang/1"))).toMatchObject(atLimit);
   await refused(ada.retry(await ended(task), await filesOf(step + long)));
 });
