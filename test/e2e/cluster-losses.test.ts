@@ -200,7 +200,7 @@ test("a dead node that is removed stays out, until a person joins it as a new on
   const [before] = (await shownBy(badger)).filter(({ name }) => name === "badger");
   await badger.kill("SIGKILL");
   await sees(rabbit, "badger dead");
-  expect(await cli.blanket("rm", "node", "badger")).toMatchObject({
+  expect(await cli.blanket("rm", "node", "badger", "-y")).toMatchObject({
     code: 0,
     out: expect.stringContaining("badger was permanently removed"),
   });
@@ -242,7 +242,7 @@ test("one of three that stays alone says how to settle what it holds, and that w
   await rabbit.reaches(await settle(wanted, "retry"), "SUCCESS");
   await rabbit.reaches(await settle(unwanted, "cancel"), "LOST");
 
-  expect(await cli.blanket("rm", "node", "otter", "badger")).toMatchObject({ code: 0 });
+  expect(await cli.blanket("rm", "node", "otter", "badger", "-y")).toMatchObject({ code: 0 });
   const keyed = await rabbit.request("POST", "/task/", bashTask("exit 0", { key: "weekly" }));
   await rabbit.reaches(((await keyed.json()) as TaskView).id, "SUCCESS");
   expect((await listed(rabbit)).filter((line) => line.endsWith(" HELD"))).toEqual([]);

@@ -44,7 +44,7 @@ export async function startCrew(types: string, size: number): Promise<Crew> {
     const cli = createCli(guide.url);
     await expectDone(cli.blanket("drain", name));
     await leaver.kill("SIGTERM");
-    await expectDone(cli.blanket("rm", "node", name));
+    await expectDone(cli.blanket("rm", "node", name, "-y"));
     const newcomer = await recruit();
     const joinedAt = performance.now();
     nodes[index] = await joinTestCluster(guide, newcomer);

@@ -50,7 +50,7 @@ export async function startChangingCluster(tasks: number): Promise<ChangingClust
   async function remove(names: readonly string[], signal: NodeJS.Signals): Promise<void> {
     await Promise.all(names.map((name) => node(name).kill(signal)));
     for (const name of names) await untilStopped(newest(...names), name);
-    const removal = await cli(...names).blanket("rm", "node", ...names);
+    const removal = await cli(...names).blanket("rm", "node", ...names, "-y");
     expect(removal).toMatchObject({ code: 0, err: expect.not.stringContaining("unfinished") });
     for (const name of names) {
       await node(name).dispose();

@@ -5,7 +5,7 @@ import { counted } from "../../present/count.ts";
 import { removalLosses } from "../present/removal.ts";
 import { confirm, say } from "../terminal/terminal.ts";
 
-/** Warns of any losses. Only a terminal is asked, so that scripts need no new flag. */
+/** Names any losses, and asks. A script needs `-y` only if there are some. */
 export async function confirmRemoval(
   client: Client,
   given: readonly string[],
@@ -17,7 +17,8 @@ export async function confirmRemoval(
   const losses = removalLosses(preview);
   const list = names.join(", ");
   if (losses.length > 0) say(`warning: without ${list}, ${losses.join(", and ")}.`);
-  if (isConfirmed || !process.stdin.isTTY || !process.stderr.isTTY) return;
+  const isTerminal = process.stdin.isTTY && process.stderr.isTTY;
+  if (isConfirmed || (losses.length === 0 && !isTerminal)) return;
   if (losses.length === 0) say("No task would be stranded or lose its files.");
   if (preview.stranded + preview.blocked + preview.filesLost > 0) {
     say(`To avoid that, start ${list} and run \`blanket drain ${names.join(" ")} --evacuate\`.`);

@@ -135,6 +135,12 @@ test("drain, doctor and rm node report what depends on a node", async () => {
   expect(await rest.control.nodes()).toHaveLength(2);
 
   expect(await cli.blanket("rm", "node", "badger")).toMatchObject({
+    code: 2,
+    err: expect.stringMatching(/would be lost[^]*pass -y/),
+  });
+  expect(await rest.control.nodes()).toHaveLength(2);
+
+  expect(await cli.blanket("rm", "node", "badger", "-y")).toMatchObject({
     code: 0,
     err: expect.stringMatching(
       /2 unfinished tasks would be stranded.* 3 ended tasks would be lost/,
