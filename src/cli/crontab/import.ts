@@ -32,7 +32,7 @@ import {
 import { onNode, sourceOf } from "./name-entries.ts";
 import { readCrontab } from "./read-crontab.ts";
 import { saveAsSchedule } from "./save-schedule.ts";
-import { filesOf, identify, isDeletedFrom } from "./sources.ts";
+import { filesOf, identify, isDeletedFrom, isEmptyDirectory } from "./sources.ts";
 
 const importFlags = {
   system: { kind: "switch", summary: "The file has a user column, as /etc/crontab does." },
@@ -112,9 +112,18 @@ export class ScheduleImport extends Command {
       const entries = crontab.entries.map((one) => ({ ...one, title: titles.get(one.line) }));
       crontabs.set(file, { ...crontab, entries });
     }
-    if (crontabs.get("-")?.entries.length === 0) refuseFlags(flags, ["prune"], emptyPipe);
+    const empty = [...crontabs].flatMap(([file, { entries }]) => (entries.length > 0 ? [] : file));
+    refuseEmpty(
+      flags,
+      args.file.filter((path) => empty.includes(path) || isEmptyDirectory(path)),
+    );
     const client = connect(flags);
     const { results, unmatched } = await importAll(client, crontabs, args.file, flags);
+    // A directory may well have a file with only comments, which matters only if it had jobs.
+    refuseEmpty(
+      flags,
+      empty.filter((file) => results.get(file)?.stale.length),
+    );
     const stale = unmatched.map(({ name }) => name);
     const isPruned = flags.prune && !flags["dry-run"];
     for (const name of isPruned ? stale : []) await client.removeSchedule(name);
@@ -124,12 +133,16 @@ export class ScheduleImport extends Command {
   }
 }
 
-const emptyPipe =
-  "would remove every job of this source, because stdin has no entry; if that is right, use `blanket schedule rm`";
-
 type Flags = GivenFlags<typeof importFlags>;
 /** By the file's name, as it is shown. */
 type Results = ReadonlyMap<string, Imported>;
+
+/** A failed `crontab -l > FILE`, or a disk that is not mounted, must not remove every job. */
+function refuseEmpty(flags: Flags, [path]: readonly string[]): void {
+  if (path === undefined) return;
+  const problem = `would remove every job of ${path === "-" ? "stdin" : path}, which has no entry`;
+  refuseFlags(flags, ["prune"], `${problem}; if that is right, use \`blanket schedule rm\``);
+}
 
 function checkFlags(flags: Flags, files: readonly string[]): void {
   if (flags.anacron) refuseFlags(flags, ["system"], "cannot be combined with --anacron");

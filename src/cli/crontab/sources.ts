@@ -21,10 +21,20 @@ export function filesOf(paths: readonly string[]): readonly string[] {
   return [...new Map(files.map((file) => [resolve(file), file])).values()];
 }
 
+/** Whether it is a directory in which cron would read no file. */
+export function isEmptyDirectory(path: string): boolean {
+  const names = path === "-" ? undefined : orUndefined(() => readdirSync(path));
+  return names?.some((name) => isCronFile(path, name)) === false;
+}
+
 /** Debian's cron skips names with a dot, such as `backup.dpkg-old`. */
+function isCronFile(directory: string, name: string): boolean {
+  return /^[\w-]+$/.test(name) && isLocalFile(join(directory, name));
+}
+
 function cronFile(directory: string, name: string): readonly string[] {
   const path = join(directory, name);
-  if (/^[\w-]+$/.test(name) && isLocalFile(path)) return [path];
+  if (isCronFile(directory, name)) return [path];
   if (!name.startsWith(".")) say(harmless(`skipping ${path}, as cron does`));
   return [];
 }

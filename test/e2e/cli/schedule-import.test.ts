@@ -192,6 +192,13 @@ test("a directory is imported file by file, and --prune follows its changes", as
   rmSync(join(directory, "blog"));
   expect(await importAll("--prune", "--dry-run")).toMatchObject({ count: 3, stale: 1 });
   expect(await importAll("--prune")).toMatchObject({ code: 2, count: 2, stale: 1 });
+  const refusal = { code: 2, err: expect.stringContaining("no entry") };
+  write("shop", "# nothing");
+  for (const path of [join(directory, "shop"), directory])
+    expect(await blanket("schedule", "import", path, "--prune")).toMatchObject(refusal);
+  for (const name of ["shop", "wiki"]) rmSync(join(directory, name));
+  expect(await blanket("schedule", "import", directory, "--prune")).toMatchObject(refusal);
+  expect(await importAll()).toMatchObject({ count: 2 });
   expect(await blanket("schedule", "import", "-", "--prune")).toMatchObject({
     code: 2,
     err: expect.stringContaining("--source"),
