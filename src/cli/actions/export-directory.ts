@@ -32,7 +32,7 @@ const tasksFile = "tasks.jsonl";
 export interface Exported {
   readonly tasks: number;
   readonly archives: number;
-  /** Number of tasks whose files could not be downloaded. `reason` is the first error. */
+  /** Number of tasks that an import cannot bring back whole. `reason` is the first error. */
   readonly incomplete: number;
   readonly reason?: string;
 }
@@ -102,10 +102,9 @@ async function saveFiles(client: Client, task: ExportedTask, directory: string):
   if (task.format === unfinishedFormat) {
     const obstacle = importObstacle(spec);
     if (obstacle === undefined) return saveUploads(client, task, directory);
-    say(
-      `${shortId(task.id)} ${obstacle}, so an import will refuse it; export it again when it has ended`,
-    );
-    return { archives: 0 };
+    const reason = `${shortId(task.id)} ${obstacle}, so an import will refuse it`;
+    say(`${reason}; export it again when it has ended`);
+    return { archives: 0, reason };
   }
   if (spec.workflow === undefined || task.plan !== undefined) {
     return saveAttempts(client, task, directory);

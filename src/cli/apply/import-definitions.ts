@@ -38,16 +38,15 @@ export async function importDefinitions(
 
   async function restore(
     kind: keyof typeof counts,
-    name: string,
+    exported: { readonly name: string },
     uploads: readonly Upload[] | undefined,
     save: () => Promise<unknown>,
   ): Promise<void> {
-    const subject = `the ${kind === "types" ? "type" : "schedule"} ${name}`;
-    if (present?.[kind].some((each) => each.name === name) !== false) {
-      if (present) say(harmless(`${subject} already exists, and is left unchanged`));
-      return;
-    }
+    if (!present) return;
+    const subject = `the ${kind === "types" ? "type" : "schedule"} ${exported.name}`;
+    const existing = present[kind].find(({ name }) => name === exported.name);
     try {
+      if (existing !== undefined) return keep(subject, existing, exported);
       await sendMissing(client, uploads?.map((upload) => blobOf(directory, upload)) ?? []);
       await save();
       counts[kind] += 1;
@@ -64,12 +63,12 @@ export async function importDefinitions(
   for (const { name, ...type } of types) {
     const save = () =>
       client.applyTaskType(name, type, { schedules: false, source: sources.get(name) });
-    await restore("types", name, type.uploads, save);
+    await restore("types", { name, ...type }, type.uploads, save);
   }
   const limits = present ? await restoreLimits(client, definitions, present, refuse) : 0;
   for (const { name, ...schedule } of schedules) {
     const save = () => client.setSchedule(name, { ...schedule, paused: true });
-    await restore("schedules", name, schedule.task.uploads, save);
+    await restore("schedules", { name, ...schedule }, schedule.task.uploads, save);
   }
   const paused = schedules.filter(({ name }) => definitions.pausedSchedules?.includes(name));
   if (present && paused.length > 0) {
@@ -77,6 +76,24 @@ export async function importDefinitions(
     say(harmless(`these schedules were already paused when they were exported: ${names}`));
   }
   return { ...counts, ...(limits > 0 && { limits }), ...(refusals[0] && { refusal: refusals[0] }) };
+}
+
+/** An export of an earlier release may lack fields. @throws TASK_CHANGED if the two differ */
+function keep(subject: string, existing: object, exported: object): void {
+  if (!isPartOf(exported, existing)) {
+    const message = "this cluster has a different one of that name; remove or rename either.";
+    throw new BlanketError("TASK_CHANGED", message);
+  }
+  say(harmless(`${subject} already exists, and is left unchanged`));
+}
+
+function isPartOf(part: unknown, whole: unknown): boolean {
+  if (typeof part !== "object" || part === null) return part === whole;
+  const fields = new Map(Object.entries(whole ?? {}));
+  // The importing node names the author of a submitted file.
+  return Object.entries(part).every(
+    ([field, value]) => field === "fileAuthor" || isPartOf(value, fields.get(field)),
+  );
 }
 
 /** Returns how many pool limits and pauses were restored. */

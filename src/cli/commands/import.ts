@@ -31,7 +31,7 @@ import { print, say } from "../terminal/terminal.ts";
 export class Import extends Command {
   static override summary = "Import tasks from an export.";
   static override description =
-    "Accepts an export from any cluster, or a node's archive/ directory. The files are stored on the node that you connect to. Tasks that already exist are left unchanged. Unfinished tasks from `blanket export --all` arrive paused. Cluster types and schedules are restored unless they exist, and the schedules arrive paused. A task whose files cannot be imported whole is refused and named on stderr.";
+    "Accepts an export from any cluster, or a node's archive/ directory. The files are stored on the node that you connect to. Tasks that already exist are left unchanged, but get their files if an earlier import had none. Unfinished tasks from `blanket export --all` arrive paused. Cluster types and schedules are restored unless they exist, and the schedules arrive paused. A task whose files cannot be imported whole, or a type or schedule that differs from the existing one, is refused and named on stderr.";
   static override examples = ["blanket import backup", "blanket import - < backup/tasks.jsonl"];
   static override args = {
     dir: wordArgument({

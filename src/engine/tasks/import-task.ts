@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
-import { holderOf, withoutHoldings } from "../../core/record/holder.ts";
+import { endedAttemptsOf, holderOf, withoutHoldings } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { ImportedTaskBody } from "../../core/task/exported-task.ts";
 import type { PackedAttempt } from "../../ports/control/export-import.ts";
@@ -32,7 +32,7 @@ export interface ImportResult {
 /**
  * Imports a finished task and its results, which stay on this node. The task is closed, so no vote
  * is needed in either cluster. The record is stored last, so an interrupted import can be repeated.
- * Importing a known task changes nothing.
+ * Importing a known task only adds the results that an earlier import lacked.
  * @throws TASK_GONE, UPLOAD_INVALID, UPLOAD_TOO_LARGE, NODE_SYNCING, STORE_UNAVAILABLE
  */
 export function importTask(
@@ -43,8 +43,9 @@ export function importTask(
   const { ports, replica, options, keyedSubmitter } = deps;
   const { id } = record;
   return keyedSubmitter.withKeyLock(id, async () => {
-    const known =
-      (await knownRecord(deps, record)) ?? (await unpackResults(deps, record, archives));
+    const earlier = await knownRecord(deps, record);
+    if (earlier?.imported?.node === options.nodeId) await addResults(deps, earlier, archives);
+    const known = earlier ?? (await unpackResults(deps, record, archives));
     if (known !== undefined) return { record: known, created: false };
     if (plan !== undefined) await storePlan(ports, record, plan);
     const imported = { at: ports.clock.now(), node: options.nodeId, names: nodes };
@@ -59,6 +60,23 @@ export function importTask(
     }
     return { record: stored, created: true };
   });
+}
+
+/** An earlier export may have been incomplete, or was read from stdin. */
+async function addResults(
+  deps: ImportTaskDeps,
+  record: TaskRecord,
+  archives: AsyncIterable<PackedAttempt>,
+): Promise<void> {
+  const { files } = deps.ports;
+  const attempts = endedAttemptsOf(record);
+  const here = await Promise.all(attempts.map((attempt) => files.hasAttempt(record.id, attempt)));
+  if (attempts.length === 0 || here.includes(true)) return;
+  await unpackAttempts(deps, record.id, archives).catch(async (error: unknown) => {
+    await files.remove(record.id);
+    throw error;
+  });
+  await repackOutputs(deps, record);
 }
 
 /** Equal files and times give an equal blob, so the tarball supplies new dependents. */
@@ -134,10 +152,22 @@ export async function findRecord(
   }
 }
 
+/** Unpacks the attempts in order; each one moves the previous one aside. */
+async function unpackAttempts(
+  { ports: { files }, options }: ImportTaskDeps,
+  id: TaskId,
+  archives: AsyncIterable<PackedAttempt>,
+): Promise<void> {
+  const quota = { bytesMax: options.uploadBytesMax, usedBytes: 0 };
+  for await (const { attempt, bytes } of archives) {
+    await files.prepare({ id, attempt, files: [], include: [], includeFrom: "/" });
+    await files.unpack(id, bytes, quota);
+  }
+}
+
 /**
- * Unpacks the attempts in order; each one moves the previous one aside. This is slow, and the
- * task's key may create a task on another node in the meantime. That task then wins and is
- * returned.
+ * This is slow, and the task's key may create a task on another node in the meantime. That task
+ * then wins and is returned.
  */
 async function unpackResults(
   deps: ImportTaskDeps,
@@ -146,14 +176,10 @@ async function unpackResults(
 ): Promise<TaskRecord | undefined> {
   const { files } = deps.ports;
   const { id } = record;
-  const quota = { bytesMax: deps.options.uploadBytesMax, usedBytes: 0 };
   // An interrupted import may have left files behind.
   await files.remove(id);
   try {
-    for await (const { attempt, bytes } of archives) {
-      await files.prepare({ id, attempt, files: [], include: [], includeFrom: "/" });
-      await files.unpack(id, bytes, quota);
-    }
+    await unpackAttempts(deps, id, archives);
     const existing = await knownRecord(deps, record);
     if (existing !== undefined) await removeUnpacked(deps, id);
     return existing;
