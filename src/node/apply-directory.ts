@@ -11,18 +11,18 @@ import { timetable } from "../calendar/calendar.ts";
 import { typeFilesBelow } from "../config/task-type/files-below.ts";
 import type { Placement } from "../config/task-type/match-includes.ts";
 import { stampOf } from "../config/task-type/read-type-file.ts";
+import { typeNameOf } from "../config/task-type/type-file-name.ts";
 import {
   includesOf,
   listTypeFiles,
   readTypeSource,
-  typeFilesAt,
   type TypeSource,
 } from "../config/task-type/type-source.ts";
 import type { NodeConfig } from "../contract/config/config.ts";
 import { BlanketError, errnoOf } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 import type { Unapplied } from "../core/membership/member.ts";
-import { movingSchedules, scheduleSourceOf } from "../core/named/applied-type.ts";
+import { movingSchedules, scheduleSourceOf, watchedSourceOf } from "../core/named/applied-type.ts";
 import { placedProblem } from "../core/task-type/task-type.ts";
 import { createPeriodic } from "../engine/base/lifecycle.ts";
 import { errorMessage } from "../engine/base/session.ts";
@@ -33,7 +33,7 @@ import type { Log } from "../ports/log.ts";
 import { sha256 } from "./sha256.ts";
 
 interface ApplyDeps {
-  readonly control: Pick<Control, "applyType" | "definitions" | "status">;
+  readonly control: Pick<Control, "applyType" | "setFileGone" | "definitions" | "status">;
   readonly files: Pick<Files, "storeBlob">;
   readonly clock: Clock;
   readonly log: Log;
@@ -53,12 +53,19 @@ interface Seen {
 interface State extends ApplyDeps {
   readonly config: ApplyConfig;
   readonly statePath: string;
-  /** The hash of the content that this node last applied, by type name. */
+  readonly directory: string;
+  /**
+   * The hash of the content that this node last applied, by type name. It starts with `goneMark`
+   * once the schedules of a missing file are paused.
+   */
   readonly applied: Map<string, string>;
   /** By path. */
   readonly seen: Map<string, Seen>;
+  /** The applied types whose files were missing at the last check. */
+  readonly absent: Set<string>;
 }
 
+const goneMark = "gone:";
 const checkMs = 1_000;
 /** A retry reads all included files again. */
 const retryMs = 5_000;
@@ -72,7 +79,15 @@ export async function startApplying(
   if (applyDirectory === undefined) return async () => undefined;
   const statePath = join(config.dataDirectory, "applied.json");
   const applied = await readApplied(statePath);
-  const state: State = { ...deps, config, statePath, applied, seen: new Map() };
+  const state: State = {
+    ...deps,
+    config,
+    statePath,
+    directory: applyDirectory,
+    applied,
+    seen: new Map(),
+    absent: new Set(),
+  };
   for (const path of typeFilesBelow(applyDirectory)) {
     if (readTypeSource(path, timetable).type)
       deps.log.warn(`not applying ${path}, which is in a subdirectory`);
@@ -83,8 +98,10 @@ export async function startApplying(
       if (deps.control.status().syncing) return;
       const paths = listTypeFiles(applyDirectory);
       for (const path of deps.failures.keys()) {
-        if (!paths.includes(path)) deps.failures.delete(path);
+        if (!paths.includes(path) && path !== applyDirectory) deps.failures.delete(path);
       }
+      // First, so that the schedule of a renamed file is never active twice.
+      await followFiles(state, paths);
       for (const path of paths) {
         await logProblem(state, path, () => checkFile(state, path));
       }
@@ -113,6 +130,35 @@ async function logProblem(state: State, path: string, work: () => Promise<void>)
     const reason = errorMessage(error);
     if (state.failures.get(path) !== reason) state.log.warn(`cannot apply ${path} yet: ${reason}`);
     state.failures.set(path, reason);
+  }
+}
+
+/** Acts only on a change, so that it never undoes what a user or another node did afterwards. */
+async function followFiles(state: State, paths: readonly string[]): Promise<void> {
+  const { applied, absent, seen } = state;
+  const present = new Set(paths.map((path) => typeNameOf(basename(path))));
+  for (const path of seen.keys()) if (!paths.includes(path)) seen.delete(path);
+  for (const [type, hash] of applied) {
+    // An editor may save by renaming, so a file must be missing at two checks.
+    const wasAbsent = absent.delete(type);
+    const isGone = !present.has(type);
+    if (isGone) absent.add(type);
+    const isMarked = hash.startsWith(goneMark);
+    if (isGone !== isMarked && (wasAbsent || !isGone)) await setGone(state, type, hash, isGone);
+  }
+}
+
+async function setGone(state: State, type: string, hash: string, isGone: boolean): Promise<void> {
+  const { control, config, log, directory } = state;
+  const change = { type, directory, isGone, moving: movingIn(state, directory) };
+  const names = await control.setFileGone(change, `node ${config.name}`);
+  // If the type was removed meanwhile, its file must be applied again.
+  const isKept = control.definitions().types.some(({ name }) => name === type);
+  const kept = isKept ? hash.slice(goneMark.length) : "";
+  await noteApplied(state, type, isGone ? goneMark + hash : kept);
+  for (const name of names) {
+    if (isGone) log.warn(`paused the schedule ${name}, because its file has left ${directory}`);
+    else log.info(`resumed the schedule ${name}, because its file is back in ${directory}`);
   }
 }
 
@@ -149,12 +195,12 @@ async function applyIfNew(state: State, source: TypeSource, files: Placement): P
   if (applied.get(name) === hash) return;
   for (const part of parts) await storePart(state, part);
   const by = `node ${config.name}`;
+  const moving = movingIn(state, dirname(path));
   const { result, schedules, warnings } = await control.applyType(
-    { name, toml, includes, moving: movingIn(state, dirname(path)) },
+    { name, toml, includes, moving, source: watchedSourceOf(state.directory) },
     by,
   );
-  await writeApplied(state.statePath, new Map(applied).set(name, hash));
-  applied.set(name, hash);
+  await noteApplied(state, name, hash);
   const changes = schedules.map(
     (schedule) => `, schedule ${schedule.name} ${schedule.adopted ? "adopted" : schedule.result}`,
   );
@@ -164,7 +210,7 @@ async function applyIfNew(state: State, source: TypeSource, files: Placement): P
 
 /** A schedule may also leave a type that this node has applied, and whose file is gone. */
 function movingIn({ control, applied }: State, directory: string): readonly string[] {
-  const types = typeFilesAt(directory).flatMap(
+  const types = listTypeFiles(directory).flatMap(
     (path) => readTypeSource(path, timetable).type ?? [],
   );
   const listed = types.flatMap(({ schedules = [] }) => schedules.map(({ name }) => name));
@@ -195,7 +241,10 @@ async function readApplied(path: string): Promise<Map<string, string>> {
   }
 }
 
-async function writeApplied(path: string, applied: ReadonlyMap<string, string>): Promise<void> {
-  await writeSynced(path, `${JSON.stringify(Object.fromEntries(applied))}\n`);
-  await syncPath(dirname(path));
+async function noteApplied(state: State, type: string, hash: string): Promise<void> {
+  const { statePath, applied } = state;
+  const hashes = { ...Object.fromEntries(applied), [type]: hash };
+  await writeSynced(statePath, `${JSON.stringify(hashes)}\n`);
+  await syncPath(dirname(statePath));
+  applied.set(type, hash);
 }

@@ -313,6 +313,7 @@ export function createFakeControl(): FakeControl {
     },
 
     types: async () => [fakeType],
+    setFileGone: async () => [],
     appliedTypes: () => [],
     pausedTypes: () => [],
     pools: () => [],

@@ -24,16 +24,17 @@ const applyFlags = {
   "dry-run": { kind: "switch", summary: "Show what would change, and change nothing." },
   adopt: {
     kind: "switch",
-    summary: "Take over added or imported schedules of the same names, with their history.",
+    summary:
+      "Take over schedules of the same names, with their history, and another source's types.",
   },
   source: {
     kind: "text",
     value: "NAME",
-    summary: "Mark the types with this name, and limit --prune to the types that have it.",
+    summary: "Mark the types with this name, so that --prune can find them.",
   },
   prune: {
     kind: "switch",
-    summary: "Also remove the cluster types that are not among the files, and their schedules.",
+    summary: "Remove the types of --source that are not among the files, with their schedules.",
   },
   recursive: { kind: "switch", summary: "Also apply the files in subdirectories." },
   ...connectionFlags,
@@ -64,6 +65,8 @@ export class Apply extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Apply);
     if (flags.source === "") refuseFlags(flags, ["source"], "is empty; pass a name");
+    if (flags.source === undefined)
+      refuseFlags(flags, ["prune"], "cannot tell which types are yours; add --source NAME");
     const isDryRun = flags["dry-run"];
     const { leaveOut, readTypes } = await import("../apply/read-types.ts");
     const { typeFilesBelow } = await import("../../config/task-type/files-below.ts");
@@ -89,9 +92,6 @@ export class Apply extends Command {
   }
 }
 
-const pruneWarning =
-  "--prune without --source removes every other cluster type, including those from the web UI and other directories; add --source NAME to remove only what that source applied";
-
 type Change = AppliedType | RemovedType;
 type Step = (dryRun: boolean) => Promise<Change>;
 
@@ -104,8 +104,7 @@ async function stepsFor(
   const definitions = await client.exportDefinitions();
   const { schedules, pausedSchedules = [] } = definitions;
   const listed = [...spared, ...types.map(({ name }) => name)];
-  const others = prune ? prunedTypes(definitions, listed, source) : [];
-  if (prune && source === undefined) sayWarnings([pruneWarning]);
+  const others = prune && source !== undefined ? prunedTypes(definitions, listed, source) : [];
   const existing = types.some(({ type }) => type?.steps) ? await client.taskTypes() : [];
   const kept = existing.filter((type) => type.source !== "cluster" || !others.includes(type.name));
   const known = [...types.map(({ name, document }) => ({ ...document, name })), ...kept];

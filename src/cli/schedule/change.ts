@@ -78,10 +78,10 @@ const samePauseMs = 2_000;
 
 /** The paused schedules that the latest `pause` did not change. */
 export function pausedEarlier(
-  all: readonly Pick<ScheduleView, "name" | "paused" | "updatedAt" | "private">[],
+  all: readonly Pick<ScheduleView, "name" | "paused" | "updatedAt" | "private" | "cause">[],
 ): readonly string[] {
   const paused = all
-    .filter((each) => !each.private)
+    .filter((each) => !each.private && each.cause !== "file-gone")
     .flatMap(({ name, paused: isPaused, updatedAt }) =>
       isPaused ? { name, at: Date.parse(updatedAt) } : [],
     )
@@ -121,7 +121,12 @@ async function orAll(client: Client, names: readonly string[]): Promise<readonly
   const all = listed.flatMap((each) => (each.private ? [] : each.name));
   if (listed.length === 0) say("there are no schedules");
   if (all.length < listed.length) say(skippedPrivateText(listed.length - all.length, "schedule"));
-  return names.flatMap((name) => (name === "all" ? all : name));
+  // After a rename, resuming these would run their jobs twice.
+  const fileless = listed.flatMap((each) => (each.cause === "file-gone" ? each.name : []));
+  if (fileless.length > 0)
+    say(`these stay paused until their files return: ${fileless.join(", ")}`);
+  const chosen = all.filter((name) => !fileless.includes(name));
+  return names.flatMap((name) => (name === "all" ? chosen : name));
 }
 
 function changeEach(

@@ -94,6 +94,7 @@ function stateCell(schedule: ScheduleView): Cell {
   const condition = conditionOf(schedule);
   if (condition === "stuck" || condition === "failing")
     return { text: `${state},${condition}`, colour: "red" };
+  if (schedule.cause === "file-gone") return { text: `${state},file-gone`, colour: "yellow" };
   return { text: state, colour: state === "PAUSED" || state === "HELD" ? "yellow" : undefined };
 }
 

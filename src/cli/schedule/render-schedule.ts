@@ -30,7 +30,10 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
     ["name", name],
     ["title", schedule.title],
     ["when", `${when}: ${timingText(schedule)}`],
-    ["state", reason === null || state === "PAUSED" ? state : `${state}: ${reason}`],
+    [
+      "state",
+      reason === null || (state === "PAUSED" && !schedule.cause) ? state : `${state}: ${reason}`,
+    ],
     ...adviceFor(schedule).map((sentence): Row => ["advice", sentence]),
     ...nextTicks(schedule, now).map((tick): Row => ["next", tick]),
     ["queued", queued > 0 && counted(queued, "tick")],

@@ -41,14 +41,15 @@ export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWh
     details.push(`${label}: ${skippedText(schedule, notRun)}`);
   }
   if (schedule.reason === restoredReason) details.push("To resume it: blanket restore --resume");
-  else if (state === "PAUSED") details.push(`To resume it: blanket schedule resume ${name}`);
+  else if (state === "PAUSED" && !schedule.cause)
+    details.push(`To resume it: blanket schedule resume ${name}`);
   details.push(...adviceFor(schedule));
   return { schedule, summary: `schedule ${name} ${summaryOf(schedule, now)}`, details };
 }
 
 function summaryOf(schedule: ScheduleView, now: number): string {
   const { state, reason, queued, when } = schedule;
-  if (state === "PAUSED" && reason !== restoredReason) return "is paused";
+  if (state === "PAUSED" && reason !== restoredReason && !schedule.cause) return "is paused";
   if (reason !== null) return `is ${state === "ACTIVE" ? "stuck" : state.toLowerCase()}: ${reason}`;
   if (queued > 0) return `is waiting for the previous run, with ${counted(queued, "tick")} queued`;
   const [next] = schedule.next;

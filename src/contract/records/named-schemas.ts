@@ -73,6 +73,7 @@ const schedule = Type.Object({
   definition: scheduleDefinition,
   paused: Type.Boolean(),
   isRestored: flag,
+  goneFrom: Type.Optional(text),
   anchor: milliseconds,
   createdAt: milliseconds,
   ...changed,

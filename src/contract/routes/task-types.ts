@@ -156,7 +156,8 @@ export const applyTaskType = {
       ),
       adopt: Type.Optional(
         Type.Boolean({
-          description: "Take over schedules of the same names that belong to no type or person.",
+          description:
+            "Take over schedules of the same names that belong to no type or person, and a type of another source.",
         }),
       ),
       source: sourceParameter(

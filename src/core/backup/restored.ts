@@ -160,7 +160,7 @@ export function restoredSchedule(saved: Schedule, facts: ChangeFacts): Schedule 
   // An instance would wait for ever for a run that the backup has left out.
   const { outbox: _delivered, instances: _instances, ...rest } = saved;
   const skipped = rest.skipped.map(({ notify: _sent, ...ticks }) => ticks);
-  const { definition, updatedAt, updatedBy } = saved;
+  const { definition, updatedAt, updatedBy, goneFrom } = saved;
   // A paused schedule still starts backfills, and only a new pause empties the queue.
   const paused = saved.paused && saved.queue.length === 0;
   return {
@@ -168,6 +168,7 @@ export function restoredSchedule(saved: Schedule, facts: ChangeFacts): Schedule 
     updatedAt,
     updatedBy,
     ...((!saved.paused || saved.isRestored) && { isRestored: true }),
+    ...(saved.paused && goneFrom !== undefined && { goneFrom }),
   };
 }
 

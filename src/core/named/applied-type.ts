@@ -151,14 +151,23 @@ export function movingSchedules(
     .map(({ name }) => name);
 }
 
+/** The `source` of the types that nodes apply from a directory that they watch. */
+export function watchedSourceOf(directory: string): string {
+  return `watched:${directory}`;
+}
+
+export function isWatched(source: string): boolean {
+  return source.startsWith(watchedSourceOf(""));
+}
+
 /** The types that `--prune` removes. */
 export function prunedTypes(
   { types, typeSources = {} }: Definitions,
   listed: readonly string[],
-  source: string | undefined,
+  source: string,
 ): readonly string[] {
   const others = types.map(({ name }) => name).filter((name) => !listed.includes(name));
-  return source === undefined ? others : others.filter((name) => typeSources[name] === source);
+  return others.filter((name) => typeSources[name] === source);
 }
 
 export function unappliedSchedules(file: string): string {

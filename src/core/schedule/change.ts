@@ -77,9 +77,9 @@ function changedSchedule(
   facts: ChangeFacts,
 ): Schedule {
   const { definition, paused = before?.paused ?? false } = settings;
-  // An explicit pause replaces that of a restore, so that `blanket restore --resume` keeps it.
-  const isRestored = settings.paused === undefined ? before?.isRestored : undefined;
-  const isSame = before?.paused === paused && before.isRestored === isRestored;
+  // An explicit pause replaces an automatic one, so that only a user ends it.
+  const marks = settings.paused === undefined ? pauseMarksOf(before) : {};
+  const isSame = before?.paused === paused && sameData(pauseMarksOf(before), marks);
   const dropsQueue = before !== undefined && isQueueDropped(before, settings);
   if (isSame && !dropsQueue && sameData(before.definition, definition)) return before;
   assertSize(definition);
@@ -93,7 +93,8 @@ function changedSchedule(
   };
   if (before === undefined) return { ...newSchedule(settings, facts), ...changed };
   const {
-    isRestored: _mark,
+    isRestored: _restored,
+    goneFrom: _gone,
     asTaskUser: _checked,
     ...kept
   } = dropsQueue ? withoutQueue(before) : before;
@@ -101,9 +102,15 @@ function changedSchedule(
     ...kept,
     ...changed,
     owner: scheduleOwner(before),
-    ...(isRestored && { isRestored }),
+    ...marks,
   };
   return withMovedCursor(before, withChanger(after, before.updatedBy), facts);
+}
+
+/** What has paused the schedule, if no user has. */
+function pauseMarksOf(schedule: Schedule | undefined): Pick<Schedule, "isRestored" | "goneFrom"> {
+  const { isRestored, goneFrom } = schedule ?? {};
+  return { ...(isRestored && { isRestored }), ...(goneFrom !== undefined && { goneFrom }) };
 }
 
 function rightsAfter(

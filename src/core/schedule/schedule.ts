@@ -83,6 +83,8 @@ export interface Schedule extends Person {
   readonly paused: boolean;
   /** A restore paused it, so `blanket restore --resume` resumes it. */
   readonly isRestored?: true;
+  /** It is paused until the file of its type returns to this watched directory. */
+  readonly goneFrom?: string;
   /** `@every` counts from this time. */
   readonly anchor: number;
   readonly createdAt: number;

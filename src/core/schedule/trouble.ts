@@ -15,6 +15,7 @@ export const troubleCauses = [
   "refused",
   "missed",
   "overdue",
+  "file-gone",
 ] as const;
 
 /** Why a schedule's ticks do not start. */

@@ -74,7 +74,7 @@ export interface ScheduleStatus {
   readonly state: (typeof scheduleStates)[number];
   /** Why the next tick will not start a run, or null. */
   readonly reason: string | null;
-  /** The kind of that reason, unless it is paused or finished. */
+  /** The kind of that reason, unless it is finished, or a user or a restore has paused it. */
   readonly cause: Trouble["cause"] | null;
   /** What to do about that reason, in sentences. */
   readonly advice?: readonly string[];

@@ -10,6 +10,7 @@ import {
   type AppliedType,
   assertTypeRevision,
   type Definitions,
+  isWatched,
   type RemovedType,
   scheduleSourceOf,
 } from "../../core/named/applied-type.ts";
@@ -35,7 +36,12 @@ import { channelNodes } from "../membership/channel-nodes.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
-import { adoptionWarnings, syncSchedules, type TypeSchedulesDeps } from "./type-schedules.ts";
+import {
+  adoptionWarnings,
+  setFileGone,
+  syncSchedules,
+  type TypeSchedulesDeps,
+} from "./type-schedules.ts";
 
 interface ApplyApiDeps extends TypeSchedulesDeps {
   readonly options: EngineOptions;
@@ -49,6 +55,7 @@ export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
   return {
     applyType: (...request) => applyType(deps, ...request),
     removeType: (name, isDryRun = false, source) => removeType(deps, name, isDryRun, source),
+    setFileGone: (change, by) => setFileGone(deps, change, by),
     appliedTypes: () => deps.named.all("type").map(({ name }) => name),
     definitions: () => definitions(deps),
     async definitionUpload(sha256) {
@@ -85,16 +92,16 @@ async function applyType(
 
   const isSame = (stored?: StoredType) =>
     stored?.toml === toml && sameData(stored.includes, includes);
+  function nextOf(stored?: StoredType): StoredType {
+    if (!isSame(stored)) assertMayReplace(update, stored);
+    return withSource(stored && isSame(stored) ? stored : value, source ?? stored?.source);
+  }
   const check = (revision?: number) => assertTypeRevision(name, revision, update);
   if (isDryRun) check(named.all("type").find((each) => each.name === name)?.revision);
+  if (isDryRun) nextOf(named.get("type", name));
   const { before } = isDryRun
     ? { before: named.get("type", name) }
-    : await namedRecords.update(
-        "type",
-        name,
-        (stored) => withSource(stored && isSame(stored) ? stored : value, source ?? stored?.source),
-        check,
-      );
+    : await namedRecords.update("type", name, nextOf, check);
   const schedules = isDryRun || !withSchedules ? planned : await syncSchedules(deps, wanted, false);
   const contentOf = (stored?: StoredType) => ({
     document: (stored && ports.types.parse(name, stored.toml).document) ?? {},
@@ -119,6 +126,16 @@ async function applyType(
 
 function withSource(type: StoredType, source: string | undefined): StoredType {
   return source === undefined ? type : { ...type, source };
+}
+
+/** Two repositories that use one name must not overwrite each other. @throws TYPE_CLASH */
+function assertMayReplace({ name, source, adopts }: TypeUpdate, stored?: StoredType): void {
+  const other = stored?.source;
+  if (source === undefined || other === undefined || other === source || adopts) return;
+  // A node may watch the checkout that someone also applies by hand.
+  if (isWatched(source) || isWatched(other)) return;
+  const message = `the type ${name} belongs to the source ${other}, and differs from yours; rename your file, or pass --adopt to replace that type.`;
+  throw new BlanketError("TYPE_CLASH", message, { type: name, source: other });
 }
 
 function sourceWarnings({ name, source }: TypeUpdate, before?: StoredType): readonly string[] {

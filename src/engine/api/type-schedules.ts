@@ -4,14 +4,17 @@ import { BlanketError } from "../../core/errors.ts";
 import {
   changedByAdoption,
   isFromType,
+  isWatched,
   type ScheduleChange,
   scheduleSourceOf,
+  watchedSourceOf,
 } from "../../core/named/applied-type.ts";
-import { withSettings } from "../../core/schedule/change.ts";
+import { type ChangeFacts, withSettings } from "../../core/schedule/change.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
 import { diffTypes, type TypeContent } from "../../core/task-type/type-diff.ts";
+import type { FileChange } from "../../ports/control/task-types.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { NamedRecords, Update } from "../named/named-records.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -102,7 +105,7 @@ function assertMayTake(wanted: Wanted, schedule: TypeSchedule, current: Schedule
     throw refusal(`runs as ${current.account}, so no file can adopt it; ${rename}.`);
   if (isFromType(source)) {
     throw refusal(
-      `comes from ${source}; ${rename}, or run \`blanket schedule rm ${name}\`. If that type's file was renamed, apply with --prune.`,
+      `comes from ${source}; ${rename}, or run \`blanket schedule rm ${name}\`. If that type's file was renamed, apply with --source and --prune.`,
     );
   }
   if (wanted.adopts || schedule.adopts) return;
@@ -128,8 +131,53 @@ export function adoptionWarnings(
   });
 }
 
+/** See `ApplyControl.setFileGone`. */
+export async function setFileGone(
+  deps: TypeSchedulesDeps,
+  { type, directory, isGone, moving }: FileChange,
+  by: string,
+): Promise<readonly string[]> {
+  const { source, updatedBy } = deps.named.get("type", type) ?? {};
+  const isTaken = source !== undefined && source !== watchedSourceOf(directory);
+  // The node's directory may have had another path when it applied the file.
+  const hasMoved = isTaken && isWatched(source) && updatedBy === by;
+  if (isGone && isTaken && !hasMoved) return [];
+  const isOwn = ({ definition }: Schedule) => definition.source === scheduleSourceOf(type);
+  const changed: string[] = [];
+  for (const { name, value } of deps.named.all("schedule")) {
+    if (!isOwn(value) || (isGone && moving.includes(name))) continue;
+    const { before, after } = await deps.namedRecords.update("schedule", name, (current) => {
+      if (current === undefined || !isOwn(current)) return current;
+      const facts = factsOf(deps, name, by);
+      return isGone ? withoutFile(current, directory, facts) : withFile(deps, current, facts);
+    });
+    if (before !== after) changed.push(name);
+  }
+  return changed;
+}
+
+/** A user's pause gets no mark, so it outlasts the file's return. */
+function withoutFile(schedule: Schedule, directory: string, facts: ChangeFacts): Schedule {
+  if (schedule.paused) return schedule;
+  const paused = withSettings(schedule, { definition: schedule.definition, paused: true }, facts);
+  return { ...paused, goneFrom: directory };
+}
+
+function withFile({ named }: TypeSchedulesDeps, schedule: Schedule, facts: ChangeFacts): Schedule {
+  if (schedule.goneFrom === undefined) return schedule;
+  const isRestoring = (named.get("restore", "")?.phase ?? "resumed") !== "resumed";
+  const { definition } = schedule;
+  const after = withSettings(schedule, { definition, paused: isRestoring }, facts);
+  return isRestoring ? { ...after, isRestored: true } : after;
+}
+
+function factsOf(deps: TypeSchedulesDeps, name: string, by: string): ChangeFacts {
+  const now = deps.scheduleClock.changeTime(name);
+  return { name, by, now, timetable: deps.ports.calendar.timetable };
+}
+
 function nextOf(
-  { ports, scheduleClock }: TypeSchedulesDeps,
+  deps: TypeSchedulesDeps,
   wanted: Wanted,
   schedule: TypeSchedule,
   current: Schedule | undefined,
@@ -138,10 +186,10 @@ function nextOf(
   const { name, definition, startsPaused } = schedule;
   if (current !== undefined) assertMayTake(wanted, schedule, current);
   try {
-    const now = scheduleClock.changeTime(name);
-    const facts = { name, by, now, timetable: ports.calendar.timetable };
+    const facts = factsOf(deps, name, by);
     const state = current === undefined && startsPaused ? { paused: true } : {};
-    return withSettings(current, { definition, owner, person: {}, ...state }, facts);
+    const next = withSettings(current, { definition, owner, person: {}, ...state }, facts);
+    return withFile(deps, next, facts);
   } catch (error) {
     if (!(error instanceof BlanketError) || error.code !== "FIELD_INVALID") throw error;
     const message = `the schedule ${name} of the task type ${type} is invalid: ${error.message}`;

@@ -84,12 +84,12 @@ export function scheduleStatus(
 
 function stateOf(
   deps: ScheduleStatusDeps,
-  { paused, isRestored, queue, definition }: Schedule,
+  schedule: Schedule,
   trouble: Trouble | undefined,
   isOver: boolean,
 ): Pick<ScheduleStatus, "state" | "reason" | "cause" | "advice"> {
-  if (paused)
-    return { state: "PAUSED", reason: isRestored ? restoredReason : "it is paused", cause: null };
+  const { paused, queue, definition } = schedule;
+  if (paused) return { state: "PAUSED", ...whyPaused(schedule) };
   if (isOver && queue.length === 0)
     return { state: "FINISHED", reason: "it has no more ticks", cause: null };
   const { cause = null, reason = null, advice } = trouble ?? {};
@@ -99,6 +99,23 @@ function stateOf(
   const next = comesFirst ? null : whyRunsFail(deps, definition);
   if (next !== null) return { state: "ACTIVE", reason: next, cause: "waiting" };
   return { state: "ACTIVE", reason, cause, ...(advice && { advice }) };
+}
+
+function whyPaused({
+  isRestored,
+  goneFrom,
+  definition: { task },
+}: Schedule): Pick<ScheduleStatus, "reason" | "cause" | "advice"> {
+  if (goneFrom === undefined)
+    return { reason: isRestored ? restoredReason : "it is paused", cause: null };
+  return {
+    reason: `the file of the type ${task.type} is gone from ${goneFrom}`,
+    cause: "file-gone",
+    advice: [
+      "It resumes when the file is back.",
+      `If you renamed or deleted the file, run \`blanket rm type ${task.type}\`.`,
+    ],
+  };
 }
 
 function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinition): string | null {

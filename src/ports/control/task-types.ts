@@ -33,10 +33,22 @@ export interface TypeUpdate extends TypeCondition {
   readonly withSchedules?: boolean | undefined;
   /** Schedules that pass from one type to another: this type may take them, and removes none. */
   readonly moving?: readonly string[] | undefined;
-  /** Takes over the schedules of the same names that belong to no type and no person. */
+  /**
+   * Takes over the schedules of the same names that belong to no type and no person, and
+   * replaces a type of another source.
+   */
   readonly adopts?: boolean | undefined;
   /** Names the set of files that it comes from. If absent, the type keeps its source. */
   readonly source?: string | undefined;
+}
+
+/** The file of a type has left a watched directory, or has returned. */
+export interface FileChange {
+  readonly type: string;
+  readonly directory: string;
+  readonly isGone: boolean;
+  /** Schedules that another file is about to take, and that therefore go on. */
+  readonly moving: readonly string[];
 }
 
 /** Manages cluster types. A change may throw FEATURE_UNSUPPORTED or TASK_UNDECIDED. */
@@ -51,6 +63,11 @@ export interface ApplyControl {
    * @throws TYPE_NOT_FOUND, TASK_CHANGED if `source` is given and is not the type's
    */
   removeType(name: string, isDryRun?: boolean, source?: string): Promise<RemovedType>;
+  /**
+   * Pauses the active schedules of a type whose file is gone, unless another source has taken the
+   * type, or resumes those that it has paused. Returns their names.
+   */
+  setFileGone(change: FileChange, by: string): Promise<readonly string[]>;
   /** The names of the cluster types, sorted. */
   appliedTypes(): readonly string[];
   definitions(): Definitions;

@@ -92,6 +92,10 @@ function scheduleFinding(
     const advised = advice.length === 0 ? text : `${text}. ${advice.join(" ")}`;
     return finding(isMild ? "warning" : "bad", "schedules", advised, `blanket why ${name}`);
   }
+  if (cause === "file-gone") {
+    const text = `the schedule ${name} is paused: ${reason}`;
+    return finding("warning", "schedules", text, `blanket why ${name}`);
+  }
   const count = failedTicks(schedule);
   if (count === 0) return undefined;
   const failed = `its last ${count === 1 ? "run" : `${count} runs`} failed`;

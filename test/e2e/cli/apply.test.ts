@@ -2,7 +2,7 @@
  * Goal: types that are applied through one node run on the others, with their files and schedules.
  * @module-tag smoke
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
@@ -30,10 +30,8 @@ const runOn = async (node: string, type: string, through = cli) =>
   (await through.blanket("submit", type, "--tags", `node:${node}`, "--follow")).out;
 const typeOf = async (name: string) => (await nodes[1].request("GET", `/task_type/${name}`)).json();
 
-async function pruneAll(...flags: string[]): Promise<string> {
-  const ended = await cli.blanket("apply", at("jobs"), "--prune", ...flags);
-  expect(ended).toMatchObject({ code: 0, err: expect.stringMatching(/^.*warning.*--source.*\n$/) });
-  return ended.out;
+function pruneAll(...flags: string[]): Promise<string> {
+  return cli.output("apply", at("jobs"), "--source", "jobs", "--prune", ...flags);
 }
 
 beforeAll(async () => {
@@ -110,19 +108,27 @@ test("--apply follows its directory, and does not revert a later change after a 
 
 test("--prune and rm type remove types", async () => {
   expect(await cli.output("rm", "type", "later")).toBe("type later removed\n");
+  await nodes[0].request("PUT", "/task_type/auto?source=jobs", { command: "echo three" });
+  await nodes[0].request("PUT", "/task_type/theirs?source=theirs", { command: "true" });
+  expect(await cli.blanket("apply", at("jobs"), "--prune")).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("--source"),
+  });
   const changes = JSON.parse(await pruneAll("--json"));
   expect(changes.map(({ name, result }) => `${name} ${result}`)).toEqual([
     "job unchanged",
     "tree unchanged",
     "auto removed",
   ]);
+  expect(await cli.output("rm", "type", "theirs")).toBe("type theirs removed\n");
 });
 
 test("a file in a subdirectory is named and not pruned, and --recursive applies it", async () => {
   write("forest/db/deep.toml", 'command = "true"');
-  expect(await cli.output("apply", at("forest"), "--recursive")).toBe("type deep created\n");
+  const created = await cli.output("apply", at("forest"), "--recursive", "--source", "jobs");
+  expect(created).toBe("type deep created\n");
   write("jobs/db/deep.toml", 'command = "true"');
-  const pruned = await cli.blanket("apply", at("jobs"), "--prune");
+  const pruned = await cli.blanket("apply", at("jobs"), "--source", "jobs", "--prune");
   expect(pruned).toMatchObject({ code: 0, err: expect.stringContaining("db/deep.toml") });
   expect(pruned.out).not.toContain("removed");
   rmSync(at("jobs/db"), { recursive: true });
@@ -160,7 +166,7 @@ test("a cycle or deep nesting is refused in whichever order the files come", asy
   const runs = (name: string, type: string) =>
     write(`nested/${name}.toml`, `steps.a.type = "${type}"`);
   const apply = (...names: string[]) =>
-    cli.blanket("apply", ...names.map((name) => at(`nested/${name}.toml`)));
+    cli.blanket("apply", "--source", "jobs", ...names.map((name) => at(`nested/${name}.toml`)));
   const refusal = (path: string) => ({ code: 2, out: "", err: expect.stringContaining(path) });
   runs("ping", "pong");
   runs("pong", "ping");
@@ -202,7 +208,9 @@ test("the recipe for Git moves a job with its uploads, and prunes only its own",
   for (const { line } of printedCommands({ page: "docs/git.md" })) await shell.run(line);
   expect(pageText("docs/git.md")).toContain(readFileSync(at("my-jobs/space.toml"), "utf8"));
   expect(await runOn("otter", "say")).toContain("frogs");
-  expect(await cli.output("apply", at("jobs/job.toml"), "--source", "my-jobs", "--prune")).toBe(
+  const moved = await cli.blanket("apply", at("jobs/job.toml"), "--source", "my-jobs", "--prune");
+  expect(moved.code).toBe(0);
+  expect(moved.out).toBe(
     "type job unchanged\nschedule job created\ntype say removed\nschedule say removed\ntype space removed\nschedule space removed\n",
   );
 });
@@ -226,6 +234,44 @@ test("another node names unapplied files until they are fixed or deleted", async
   expect((await nodes[0].request("DELETE", "/task_type/mine")).status).toBe(200);
 });
 
+test("the schedules of a file that leaves a watched directory pause until it returns", async () => {
+  const stateOf = async (name: string) =>
+    (await (await nodes[2].request("GET", `/schedule/${name}`)).json()).state;
+  const until = (name: string, state: string) =>
+    eventually(`${name} is ${state}`, async () => (await stateOf(name)) === state);
+  const rename = (from: string, to: string) =>
+    renameSync(at(`watched/${from}.toml`), at(`watched/${to}.toml`));
+  const table = '[[schedule]]\nwhen = "@yearly"\n';
+  for (const name of ["auto", "later", "mine"]) rmSync(at(`watched/${name}.toml`));
+  write("watched/bill.toml", `command = "true"\n${table}`);
+  write("watched/one.toml", `command = "true"\n${table}name = "kept"`);
+  await eventually("both are applied", () => nodes[2].output().includes("schedule kept created"));
+  await until("bill", "ACTIVE");
+
+  await nodes[2].kill("SIGKILL");
+  rename("bill", "billing");
+  rename("one", "two");
+  nodes[2] = await nodes[2].restart();
+  await until("billing", "ACTIVE");
+  await eventually("it has moved", () => nodes[2].output().includes("schedule kept changed"));
+  expect([await stateOf("bill"), await stateOf("kept")]).toEqual(["PAUSED", "ACTIVE"]);
+  const watcher = createCli(nodes[2].url);
+  await watcher.blanket("schedule", "resume", "all");
+  expect(await watcher.output("schedule", "ls")).toMatch(/^bill .* PAUSED,file-gone /m);
+  expect((await watcher.blanket("doctor")).out).toMatch(/bill is paused: the file .* is gone/);
+  expect(await watcher.output("why", "bill")).toContain("blanket rm type bill");
+
+  // A mount point without its disk is empty.
+  await watcher.output("schedule", "pause", "kept");
+  renameSync(at("watched"), at("disk"));
+  mkdirSync(at("watched"), { recursive: true });
+  await until("billing", "PAUSED");
+  renameSync(at("disk"), at("watched"));
+  await until("billing", "ACTIVE");
+  expect([await stateOf("bill"), await stateOf("kept")]).toEqual(["PAUSED", "PAUSED"]);
+  for (const type of ["bill", "billing", "one", "two"]) await cli.output("rm", "type", type);
+});
+
 test("an import restores the types, and the schedules paused", async () => {
   await cli.output("export", at("export"));
   const node = await startTestNode({ environment: { BLANKET_NAME: "fresh" } });
@@ -234,14 +280,20 @@ test("an import restores the types, and the schedules paused", async () => {
   const first = await other.blanket("import", at("export"));
   expect(first).toMatchObject({ code: 2, err: expect.stringContaining("secret set DB_PASSWORD") });
   await node.request("PUT", "/secret/DB_PASSWORD", { value: "other" });
-  expect(await other.blanket("import", at("export"))).toMatchObject({ code: 0 });
+  const second = await other.blanket("import", at("export"));
+  expect(second.code, second.err).toBe(0);
   expect(await runOn("fresh", "job", other)).toContain("one toads 5");
   expect(await other.output("apply", at("jobs/job.toml"))).toBe(
     "type job unchanged\nschedule job unchanged\n",
   );
   expect((await (await node.request("GET", "/schedule/job")).json()).paused).toBe(true);
+  await node.request("PATCH", "/schedule/job", { when: "@daily" });
+  expect(await other.blanket("import", at("export"))).toMatchObject({
+    code: 5,
+    err: expect.stringContaining("the schedule job was refused"),
+  });
   const { typeSources } = await (await node.request("GET", "/export/definitions")).json();
-  expect(typeSources).toEqual({ job: "my-jobs" });
+  expect(typeSources).toEqual({ job: "my-jobs", tree: "jobs" });
 });
 
 test("a node that joins after the applying node is gone runs the type", async () => {

@@ -258,7 +258,7 @@ export const Schedule = Type.Object(
     reason: orNull(Type.String(), "Why the next tick will not start a run."),
     cause: orNull(
       Type.Enum([...troubleCauses]),
-      "The kind of that reason, unless it is paused or finished.",
+      "The kind of that reason, unless it is finished, or a user or a restore has paused it.",
     ),
     advice: Type.Optional(
       Type.Array(Type.String(), { description: "What to do about the reason, in sentences." }),

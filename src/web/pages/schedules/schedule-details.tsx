@@ -75,10 +75,11 @@ export function ScheduleDetails({ name }: { readonly name: string }) {
 }
 
 function Problems({ schedule }: { readonly schedule: ScheduleView }) {
-  const { state, reason, notifications } = schedule;
+  const { state, reason, cause, notifications } = schedule;
   const advice = adviceFor(schedule).join(" ").replaceAll("`", "");
+  const isUnwanted = state === "ACTIVE" || state === "HELD" || cause === "file-gone";
   const problems = [
-    ...(reason !== null && (state === "ACTIVE" || state === "HELD") ? [capitalized(reason)] : []),
+    ...(reason !== null && isUnwanted ? [capitalized(reason)] : []),
     ...notifications.flatMap(({ channel, error }) =>
       error ? `A message about missed ticks did not reach ${channel}: ${error}` : [],
     ),

@@ -235,3 +235,37 @@ test("a type keeps its source until another takes it, and only that one removes 
   expect(await schedules()).toEqual(["a"]);
   expect(await remove("two")).toMatchObject({ result: "removed" });
 });
+
+test("another source replaces a type only if it adopts it", async () => {
+  const { apply, schedules } = await start("rabbit");
+  await apply(plain + table("a"), { source: "one" });
+  for (const isDryRun of [true, false]) {
+    const replaced = apply(plain, { source: "two", isDryRun });
+    await expect(replaced).rejects.toMatchObject({ code: "TYPE_CLASH" });
+  }
+  expect(await schedules()).toEqual(["a"]);
+  expect(await apply(plain, { source: "two", adopts: true })).toMatchObject({ result: "changed" });
+});
+
+test("a missing file pauses only its own source's schedules, and ends only that pause", async () => {
+  const { at, apply } = await start("rabbit");
+  const toml = plain + table("a") + table("b") + table("c");
+  const setGone = (isGone: boolean) =>
+    at((control) => control.setFileGone({ type: "job", directory: "/w", isGone, moving: [] }, "n"));
+  const pause = (name: string) =>
+    at((control) =>
+      control.editSchedule(name, async (definition) => ({ definition, paused: true }), "ada"),
+    );
+  await apply(toml, { source: "watched:/w" });
+  await pause("a");
+  expect(await setGone(true)).toEqual(["b", "c"]);
+  await pause("b");
+  expect(await setGone(false)).toEqual(["c"]);
+
+  await setGone(true);
+  await apply(toml, { source: "repository" });
+  expect(await setGone(true)).toEqual([]);
+  expect(await at((control) => control.schedules())).toMatchObject(
+    ["PAUSED", "PAUSED", "ACTIVE"].map((state) => ({ state, cause: null })),
+  );
+});
