@@ -18,6 +18,7 @@ import { BlanketError } from "../core/errors.ts";
 import { accountsFeature } from "../core/features.ts";
 import { limits } from "../core/limits.ts";
 import { featuresOfNamed } from "../core/named/named.ts";
+import { lostLinks, type Omissions } from "./omissions.ts";
 import { watchOmissions } from "./watch-omissions.ts";
 
 /** In base64, this leaves a line well below the size of a request body. */
@@ -111,14 +112,15 @@ function bounded(all: readonly LeftOut[]): readonly LeftOut[] {
     const some = all.filter((each) => each.isMissing === isMissing);
     const more = some.length - leftOutNamedMax;
     // The general notes are at the end.
-    const named = some
-      .slice(-leftOutNamedMax)
-      .map(({ what }) => what.slice(0, leftOutCharactersMax));
-    return [...named, ...(more > 0 ? [`and ${more} more`] : [])].map((what) => ({
-      what,
-      isMissing,
-    }));
+    const named = some.slice(-leftOutNamedMax).map(shortened);
+    if (more <= 0) return named;
+    const isAsleep = some.slice(0, more).some((each) => each.isAsleep);
+    return [...named, { what: `and ${more} more`, isMissing, ...(isAsleep && { isAsleep }) }];
   });
+}
+
+function shortened({ what, isMissing, isAsleep }: LeftOut): LeftOut {
+  return { what: what.slice(0, leftOutCharactersMax), isMissing, ...(isAsleep && { isAsleep }) };
 }
 
 async function* attachmentLines(
@@ -152,10 +154,18 @@ async function* attachmentLines(
     return;
   }
   countAttachment(tally, head);
-  const { named = [], lost = 0 } = watch.result() ?? {};
-  for (const { path, reason } of named)
-    tally.leftOut.push(omitted(`${path} in ${what}: ${reason}`));
-  if (lost > 0) tally.leftOut.push(missing(`${lost} unreadable files in ${what}`));
+  const omissions = watch.result();
+  if (omissions !== undefined) tally.leftOut.push(...omittedFiles(omissions, what));
+}
+
+/** The tarball has all that is left of a cut log, and a link's target is no part of the task. */
+function omittedFiles(omissions: Omissions, what: string): readonly LeftOut[] {
+  const { named, lost } = omissions;
+  const unreadable = lost - lostLinks(omissions) - named.filter(({ cut }) => cut).length;
+  const files = named.map(({ path, reason }) => omitted(`${path} in ${what}: ${reason}`));
+  if (unreadable <= 0) return files;
+  const noun = unreadable === 1 ? "file" : "files";
+  return [...files, missing(`${unreadable} unreadable ${noun} in ${what}`)];
 }
 
 /**

@@ -19,6 +19,8 @@ export interface Omissions {
   readonly count: number;
   /** How many of them are losses. */
   readonly lost: number;
+  /** How many of the losses are symbolic links. Set only if `named` lacks some of them. */
+  readonly links?: number;
   /** Up to `limits.omissionsNamedMax` losses, and as many others. */
   readonly named: readonly Omission[];
 }
@@ -46,6 +48,7 @@ export function createOmissionList(): OmissionList {
   const others: Omission[] = [];
   let count = 0;
   let lost = 0;
+  let links = 0;
 
   function name({ path, reason, ...kind }: Omission): void {
     const list = kind.isLoss ? losses : others;
@@ -57,20 +60,26 @@ export function createOmissionList(): OmissionList {
     add(omission) {
       count += 1;
       if (omission.isLoss) lost += 1;
+      if (omission.isLoss && omission.isLink) links += 1;
       name(omission);
     },
     addAll(omissions) {
       count += omissions.count;
       lost += omissions.lost;
+      links += lostLinks(omissions);
       for (const omission of omissions.named) name(omission);
     },
-    result: () => (count === 0 ? undefined : { count, lost, named: [...losses, ...others] }),
+    result() {
+      if (count === 0) return undefined;
+      const omissions = { count, lost, named: [...losses, ...others] };
+      return links > lostLinks(omissions) ? { ...omissions, links } : omissions;
+    },
   };
 }
 
 /** How many of the losses are known to be symbolic links. */
-export function lostLinks({ named }: Omissions): number {
-  return named.filter(({ isLoss, isLink }) => isLoss && isLink).length;
+export function lostLinks({ links, named }: Omissions): number {
+  return links ?? named.filter(({ isLoss, isLink }) => isLoss && isLink).length;
 }
 
 function shortened(text: string): string {
@@ -82,9 +91,9 @@ function shortened(text: string): string {
 /** Returns undefined if the text is not a list of omissions. */
 export function parseOmissions(text: string): Omissions | undefined {
   try {
-    const { count, lost, named } = JSON.parse(text) as Omissions;
-    const isValid = [count, lost].every(isCount);
-    return isValid && named.every(isOmission) ? { count, lost, named } : undefined;
+    const { count, lost, links = 0, named } = JSON.parse(text) as Omissions;
+    const isValid = [count, lost, links].every(isCount) && named.every(isOmission);
+    return isValid ? { count, lost, ...(links > 0 && { links }), named } : undefined;
   } catch {
     return undefined;
   }

@@ -7,6 +7,7 @@ import type { Http } from "./http.ts";
 
 interface BackupOptions {
   readonly results?: boolean | undefined;
+  readonly secrets?: boolean | undefined;
   readonly passphrase?: string | undefined;
   /** The id of the task that takes the backup. */
   readonly task?: string | undefined;

@@ -180,6 +180,8 @@ export interface Files extends BlobFiles {
   openInTree(sha256: string, path: string): Promise<TreeFile | undefined>;
   /** The entries of a local tree part, in its order. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   listTree(sha256: string): Promise<readonly TreeEntry[]>;
+  /** Whether a local tar file has a backup in it. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
+  holdsBackup(sha256: string): Promise<boolean>;
   /** Like `listTree`, with what each entry contains. */
   hashTree(sha256: string): Promise<readonly HashedEntry[]>;
   /** Like `open`, in a tar file of outputs. Follows the links in it. @throws UPLOAD_INVALID */

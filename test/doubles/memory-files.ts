@@ -6,6 +6,7 @@ import { gzipSync } from "node:zlib";
 
 import { listTree } from "../../src/adapters/files-disk/inputs/trees.ts";
 import { openInTar } from "../../src/adapters/files-disk/open-in-tar.ts";
+import { holdsBackup } from "../../src/archive/find-backup.ts";
 import { tarOf } from "../../src/archive/pack.ts";
 import { blockBytes, padding } from "../../src/archive/tar-header.ts";
 import { unpackArchive } from "../../src/archive/unpack.ts";
@@ -210,6 +211,7 @@ export function createMemoryFiles(
     },
     hashTree: (sha256) => listTree(files.readBlob(sha256), true),
     listTree: (sha256) => listTree(files.readBlob(sha256)),
+    holdsBackup: (sha256) => holdsBackup(files.readBlob(sha256)),
     openInTar,
     async *compress(bytes) {
       yield gzipSync(joined(await Array.fromAsync(bytes)));

@@ -10,8 +10,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { launcher } from "../support/cli.ts";
+import { joinTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
+import { pageText } from "../support/printed-commands.ts";
 import { shell } from "../support/shell.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 import { startOnTerminal } from "../support/terminal.ts";
@@ -35,7 +37,7 @@ async function startFresh() {
 }
 
 const type = ({ url }: TestNode, place: string, line: string) =>
-  shell(`set -e; cd ${place}; ${line}`, { BLANKET_URL: url });
+  shell(`set -e; cd ${place}; ${line}`, { BLANKET_URL: url, BLANKET_BACKUP_PASSPHRASE: "frogs" });
 
 /** Types one answer at each prompt. */
 async function answering({ url }: TestNode, args: readonly string[], ...answers: string[]) {
@@ -55,8 +57,8 @@ test("the passphrase is typed twice and unseen, and outlasts a rotated cluster s
   expect(await answering(old, ["backup", file], "frogs", "frgos")).toMatchObject({ code: 2 });
   expect(readdirSync(place)).toEqual([]);
   expect(await answering(old, ["backup", file], "")).toMatchObject({
-    code: 0,
-    out: expect.stringMatching(/Left out:[^]*the secret PASSWORD/),
+    code: 1,
+    out: expect.stringMatching(/Missing:[^]*the secret PASSWORD/),
   });
   const saved = await answering(old, ["backup", file], "grün frogs", "grün frogs");
   expect(saved).toMatchObject({ code: 0, out: expect.stringContaining("1 secret") });
@@ -94,13 +96,97 @@ test("a backup to a symbolic link is written where the link points", async () =>
 
 test("a backup from the REST API is restored as it is", async () => {
   const [place, fresh] = [await tempDirectory(), await startFresh()];
-  writeFileSync(join(place, "plain"), await (await old.request("POST", "/backup", {})).text());
+  writeFileSync(
+    join(place, "plain"),
+    await (await old.request("POST", "/backup", { secrets: false })).text(),
+  );
   expect(
     await type(fresh, place, "head -c -99 plain > short; blanket restore short"),
   ).toMatchObject({
     code: 2,
   });
   expect(await type(fresh, place, "blanket restore plain")).toMatchObject({ code: 0 });
+});
+
+test("an incomplete backup has the rest, exits with 1, and leaves the whole one", async () => {
+  const [place, fresh] = [await tempDirectory(), await startFresh()];
+  const bare = (line: string) => type(old, place, `BLANKET_BACKUP_PASSPHRASE= blanket ${line}`);
+  const odd = "ln -s /etc/hostname link; mkdir many; cd many; seq 1100 | xargs -I@ ln -s /@ @";
+  await type(old, place, `blanket run --name scored --wait -- 'echo 0.93 > score; ${odd}'`);
+  expect(await type(old, place, "blanket backup saved")).toMatchObject({ code: 0 });
+  const whole = readFileSync(join(place, "saved"));
+  expect(await bare("backup saved")).toMatchObject({
+    code: 1,
+    out: expect.stringContaining("saved.partial"),
+    err: expect.stringContaining("--no-secrets"),
+  });
+  expect(readFileSync(join(place, "saved")).equals(whole)).toBe(true);
+  expect(await type(fresh, place, "blanket restore saved.partial")).toMatchObject({ code: 1 });
+  expect((await type(fresh, place, "blanket get scored --file score -o -")).out).toBe("0.93\n");
+
+  const killed = "touch -d '1 day ago' .blanket-backup-killed; touch .blanket-backup-running";
+  await type(old, place, killed);
+  expect(await bare("backup --no-secrets saved")).toMatchObject({ code: 0 });
+  expect(readdirSync(place)).toEqual([".blanket-backup-running", "saved"]);
+  await type(old, place, "blanket rm scored");
+});
+
+test("backups in the directories of tasks do not contain each other", async () => {
+  const [place, source, fresh] = [await tempDirectory(), await startFresh(), await startFresh()];
+  const job = `echo note > note; ${launcher} backup $RANDOM.bin`;
+  const nights = `blanket run --wait -- 'head -c 200000 /dev/urandom > model'
+    blanket schedule add night @yearly --output '*.bin' -- '${job}'
+    for n in 1 2 3; do blanket schedule run night --wait; done
+    blanket run --after $(blanket ps -q --schedule night -a | head -1) --wait -- ls -R inputs
+    blanket backup saved`;
+  const { code, err } = await type(source, place, nights);
+  expect([code, err]).toEqual([0, expect.stringContaining("an earlier backup")]);
+  expect(lstatSync(join(place, "saved")).size).toBeLessThan(300_000);
+  const restored = "blanket restore saved >&2; blanket get night --file note -o -";
+  expect(await type(fresh, place, restored)).toMatchObject({ code: 0, out: "note\n" });
+});
+
+test("a sleeping machine's results stay in the last backup that had them", async () => {
+  const place = await tempDirectory();
+  const server = await startFresh();
+  const desk = await joinTestCluster(server, { name: "desk", args: ["--sleeps"] });
+  onTestFinished(() => desk.dispose());
+  await type(server, place, "blanket run -t node:desk --wait -- touch made; blanket backup saved");
+  const whole = readFileSync(join(place, "saved"));
+  await desk.kill("SIGTERM");
+  await eventually("it is asleep", async () =>
+    (await type(server, place, "blanket ls nodes")).out.includes("asleep"),
+  );
+  expect(await type(server, place, "blanket backup saved; blanket backup saved")).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(/the results of 1 task .*desk is asleep/),
+  });
+  expect(readdirSync(place)).toEqual(["saved", "saved.whole"]);
+  expect(readFileSync(join(place, "saved.whole")).equals(whole)).toBe(true);
+});
+
+test("the manual's nightly job keeps one file, which has results and secrets", async () => {
+  const [place, source, fresh] = [await tempDirectory(), await startFresh(), await startFresh()];
+  const page = pageText("docs/backup.md");
+  const [recipe] = /^# backup\.toml[^`]+/m.exec(page);
+  const [add] = /blanket schedule add backup [^`]+/.exec(page);
+  const local = recipe.replace("/mnt", place).replace(" blanket ", ` ${launcher} `);
+  writeFileSync(join(place, "backup.toml"), local);
+  const nights = `mkdir backups; printf frogs | blanket secret set BACKUP_PASSPHRASE
+    blanket apply backup.toml; ${add}; blanket run --name model --wait -- 'echo weights > model'
+    for n in 1 2; do blanket schedule run backup --wait; done`;
+  expect(await type(source, place, nights)).toMatchObject({ code: 0 });
+  expect(readdirSync(join(place, "backups"))).toEqual(["cluster.backup"]);
+  const restored = "blanket restore backups/* >&2; blanket get model --file model -o -";
+  expect(await type(fresh, place, restored)).toMatchObject({ code: 0, out: "weights\n" });
+});
+
+test("an import adds the files that an earlier one lacked", async () => {
+  const [place, source, fresh] = [await tempDirectory(), await startFresh(), await startFresh()];
+  await type(source, place, "blanket run --name model --wait -- 'echo w > m'; blanket export e");
+  const imports = "blanket import - < e/tasks.jsonl; blanket import e; blanket import e";
+  const line = `{ ${imports}; } >&2; blanket get model --file m -o -`;
+  expect(await type(fresh, place, line)).toMatchObject({ code: 0, out: "w\n" });
 });
 
 test.each(["--scope read", "--scope submit", "--scope submit --types tell"])(

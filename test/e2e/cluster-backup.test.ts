@@ -77,7 +77,7 @@ test(
     blanket submit member --array 1-100 --name array`,
     );
     await eventually("the array is under way", async () => starts().includes("member 20"), 60_000);
-    await type(old[1], "BLANKET_BACKUP_PASSPHRASE=frogs blanket backup --results saved");
+    await type(old[1], "BLANKET_BACKUP_PASSPHRASE=frogs blanket backup saved");
     expect(statSync(join(place, "saved")).mode & 0o777).toBe(0o600);
     await Promise.all(old.map((node) => node.dispose()));
     write("starts", "");
@@ -124,7 +124,7 @@ test(
     blanket get prod --file o
     blanket apply nightly.toml; blanket schedule add nightly '0 3 1 1 *' --type nightly
     blanket schedule run nightly --wait
-    blanket backup saved
+    blanket backup --no-secrets saved
     head -c -9 saved > short; cp saved flipped
     printf xx | dd of=flipped bs=1 seek=5000 conv=notrunc`,
     );

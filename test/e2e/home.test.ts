@@ -75,9 +75,9 @@ test("the guide leads from a crontab to alerts and a backup", { timeout: 120_000
 
   await followSection(6);
   expect(readdirSync(join(home, "backups"))).toEqual([
-    expect.stringMatching(/^\w{3}\.backup$/),
     "blanket.toml",
     "crontab.txt",
+    "home.backup",
   ]);
 
   await powerOff(home, data);
@@ -85,6 +85,7 @@ test("the guide leads from a crontab to alerts and a backup", { timeout: 120_000
   await followSection(2);
   await followSection(7);
   expect(await shell.run("blanket ps -s failed")).toContain("sync-photos");
+  expect(await shell.run('blanket logs "$JOB"')).toBe("copied 12 photos\n");
   expect(await shell.run('blanket schedule run "$JOB" --follow')).toBe("copied 12 photos\n");
 });
 

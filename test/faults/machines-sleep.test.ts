@@ -116,7 +116,7 @@ describe("a server with two desktops", () => {
       await output(`blanket schedule edit yearly '0 0 ${night} 6 *'`);
       expect(await output("blanket ls nodes")).toMatch(/^otter +asleep /m);
       expect(await output("blanket doctor")).toMatch(/No problems found/);
-      await output(`blanket backup ${night}.backup`);
+      await output(`BLANKET_BACKUP_PASSPHRASE=frogs blanket backup ${night}.backup`);
       await untilLonger("pinned", ticksPerNight, ticks);
       await Promise.all(["items", "beats"].map((file) => untilLonger(file, 1)));
     } finally {

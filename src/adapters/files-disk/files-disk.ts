@@ -114,7 +114,10 @@ const hashedPartsMax = 2 * limits.uploadFilesMax;
 
 function treeAccess(
   blobs: Blobs,
-): Pick<Files, "openInTree" | "listTree" | "hashTree" | "hashIncludes" | "storeIncludes"> {
+): Pick<
+  Files,
+  "openInTree" | "listTree" | "holdsBackup" | "hashTree" | "hashIncludes" | "storeIncludes"
+> {
   const hashed = new Map<string, Awaited<ReturnType<Files["hashTree"]>>>();
   return {
     async hashTree(sha256) {
@@ -127,6 +130,8 @@ function treeAccess(
     openInTree: async (sha256, path) =>
       (await trees()).openInTree(() => blobs.readBlob(sha256), path),
     listTree: async (sha256) => (await trees()).listTree(blobs.readBlob(sha256)),
+    holdsBackup: async (sha256) =>
+      (await import("../../archive/find-backup.ts")).holdsBackup(blobs.readBlob(sha256)),
     hashIncludes: async (from, patterns) =>
       (await bundleIncludes(from, patterns)).map(({ read: _read, ...part }) => part),
     async storeIncludes(from, patterns) {

@@ -87,5 +87,5 @@ export async function restoreHoles(
   }
   const cuts = omissions.named.length - named.length;
   const count = omissions.count - cuts;
-  return count === 0 ? undefined : { count, lost: omissions.lost - cuts, named };
+  return count === 0 ? undefined : { ...omissions, count, lost: omissions.lost - cuts, named };
 }

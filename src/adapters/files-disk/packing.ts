@@ -9,6 +9,7 @@ import {
   type OmissionList,
   type Omissions,
 } from "../../archive/omissions.ts";
+import { earlierBackupReason } from "../../core/backup/backup.ts";
 import { skipBytes } from "../../core/bytes.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -19,7 +20,7 @@ import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { archiveEntries, type Selection, type Walk } from "./archive-entries.ts";
 import { exclusionsOf } from "./exclusions.ts";
-import { diskFault, guarded, ifAccessible, ifExists } from "./fault.ts";
+import { diskFault, guarded, ifExists } from "./fault.ts";
 import { readInputs, type InputList } from "./inputs/input-list.ts";
 import type { Donors } from "./inputs/share-inputs.ts";
 import { openItemTree, withItemLogs } from "./item-files.ts";
@@ -136,10 +137,23 @@ async function entriesOf(
   omit: (omission: Omission) => void,
 ): Promise<AsyncIterable<ArchiveEntry>> {
   const walk = await walkOf(directory, await readInputs(directory), part);
-  const entries = archiveEntries({ ...walk, omit, whyExcluded: exclusionsOf(walk.tree, part) });
+  const all = archiveEntries({ ...walk, omit, whyExcluded: exclusionsOf(walk.tree, part) });
+  const entries = part.withoutBackups ? withoutBackups(all, omit) : all;
   return part.item
     ? withItemLogs(directory, part.item, entries)
     : withLiveEntries(directory, entries, omit, part.withHistory);
+}
+
+async function* withoutBackups(
+  entries: AsyncIterable<ArchiveEntry>,
+  omit: (omission: Omission) => void,
+): AsyncGenerator<ArchiveEntry> {
+  const { isBackup } = await import("../../archive/find-backup.ts");
+  for await (const entry of entries) {
+    const isOld = entry.kind === "file" && (await isBackup(entry.read()));
+    if (isOld) omit({ path: entry.path, reason: earlierBackupReason, isLoss: false });
+    else yield entry;
+  }
 }
 
 /** An item lacks only what its own directory or the inputs lack, if the list says where that is. */
@@ -202,5 +216,5 @@ function logged(log: Log, task: string, omissions: Omissions | undefined): Omiss
 const pathsLoggedMax = 20;
 
 async function isDirectory(path: string): Promise<boolean> {
-  return (await ifAccessible(path, lstat(path)))?.isDirectory() === true;
+  return (await ifExists(path, lstat(path)))?.isDirectory() === true;
 }

@@ -1,5 +1,5 @@
-import { createReadStream, createWriteStream } from "node:fs";
-import { lstat, open, realpath, rename, rm, stat } from "node:fs/promises";
+import { createReadStream, createWriteStream, existsSync } from "node:fs";
+import { lstat, open, readdir, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline as connect } from "node:stream";
 import { text } from "node:stream/consumers";
@@ -7,14 +7,20 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
 
 import { verifyBackup } from "../../archive/backup-lines.ts";
+import { isBackup } from "../../archive/find-backup.ts";
 import { whyUnusable } from "../../archive/make-directory.ts";
 import { readLines } from "../../archive/read-lines.ts";
 import { syncPath } from "../../archive/sync-path.ts";
 import type { Ask } from "../../client/files/save-archive.ts";
-import { BlanketError } from "../../core/errors.ts";
+import type { LeftOut } from "../../core/backup/backup.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { createMeter } from "../actions/transfer-progress.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { createProgress } from "../terminal/progress.ts";
+
+const partPrefix = ".blanket-backup-";
+/** Far longer than a running backup goes without a write, and shorter than a day. */
+const abandonedAfterMs = 12 * 3_600_000;
 
 /** A backup that was saved from `POST /backup`, or unpacked, is not compressed. */
 export async function* linesOf(path: string): AsyncGenerator<string> {
@@ -49,10 +55,11 @@ function causeOf(error: unknown): string {
 }
 
 /**
- * Replaces `path` only with a backup that is on disk and has been read back whole.
+ * Replaces `path` only with a backup that is on disk, has been read back, and misses nothing.
+ * `lacking` is what the caller knows to be missing, whatever the node reports.
  * @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
-export async function saveBackup(ask: Ask, path: string) {
+export async function saveBackup(ask: Ask, path: string, lacking: readonly LeftOut[]) {
   // A rename would replace a link, and leave the backup on the link's disk.
   const target = await realpath(path).catch(() => path);
   if (
@@ -65,7 +72,7 @@ export async function saveBackup(ask: Ask, path: string) {
       path,
       "a backup needs a regular file or a link to one, so choose another path",
     );
-  const part = join(dirname(target), `.blanket-backup-${crypto.randomUUID()}`);
+  const part = join(dirname(target), partPrefix + crypto.randomUUID());
   const handle = await open(part, "wx", 0o600).catch((error: unknown) => {
     throw invalidFlag("FILE", path, `${whyUnusable(error)}, so choose another path`);
   });
@@ -81,11 +88,13 @@ export async function saveBackup(ask: Ask, path: string) {
     }
   }
   try {
+    await removeAbandoned(dirname(target));
     await pipeline(await ask(), metered, createGzip(), createWriteStream(part, { flush: true }));
-    const saved = await verifyBackup(linesOf(part));
-    await rename(part, target);
-    await syncRename(target);
-    return saved;
+    const { header, manifest } = await verifyBackup(linesOf(part));
+    const leftOut = [...manifest.leftOut, ...lacking];
+    const place = await putInPlace(part, target, leftOut);
+    const file = place === target ? path : place;
+    return { file, header, manifest: { ...manifest, leftOut } };
   } catch (error) {
     await rm(part, { force: true });
     if (error instanceof BlanketError && error.code !== "UPLOAD_INVALID") throw error;
@@ -93,6 +102,45 @@ export async function saveBackup(ask: Ask, path: string) {
     throw new BlanketError("DOWNLOAD_FAILED", message, { place: path }, error);
   } finally {
     progress.end();
+  }
+}
+
+/** The name of an incomplete backup that did not replace `target`. */
+export function partialOf(target: string): string {
+  return `${target}.partial`;
+}
+
+/** Returns the new backup's path. At most one partial and one earlier backup stay beside it. */
+async function putInPlace(part: string, target: string, leftOut: readonly LeftOut[]) {
+  const whole = `${target}.whole`;
+  if (leftOut.some(({ isMissing }) => isMissing)) {
+    const place = existsSync(target) ? partialOf(target) : target;
+    await rename(part, place);
+    await syncRename(place);
+    return place;
+  }
+  const lacksSleepers = leftOut.some(({ isAsleep }) => isAsleep);
+  if (lacksSleepers && (await isWhole(target))) await rename(target, whole);
+  await rename(part, target);
+  await syncRename(target);
+  const replaced = [partialOf(target), ...(lacksSleepers ? [] : [whole])].filter(existsSync);
+  for (const old of replaced) if (await isBackup(createReadStream(old))) await rm(old);
+  return target;
+}
+
+async function isWhole(path: string): Promise<boolean> {
+  if (!existsSync(path)) return false;
+  const found = await verifyFile(path).catch(undefinedIf("UPLOAD_INVALID"));
+  return found?.manifest.leftOut.every((each) => !each.isMissing && !each.isAsleep) === true;
+}
+
+/** Deletes what a backup that was killed has left, or each such night would cost a copy. */
+async function removeAbandoned(directory: string): Promise<void> {
+  const parts = (await readdir(directory)).filter((name) => name.startsWith(partPrefix));
+  for (const path of parts.map((name) => join(directory, name))) {
+    const found = await lstat(path).catch(undefinedIf("ENOENT"));
+    const isOwn = found !== undefined && found.uid === (process.geteuid?.() ?? found.uid);
+    if (isOwn && Date.now() - found.mtimeMs > abandonedAfterMs) await rm(path, { force: true });
   }
 }
 

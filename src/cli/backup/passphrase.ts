@@ -5,7 +5,7 @@ import { promptHidden } from "../terminal/read-secret.ts";
 export async function readPassphrase(isNew: boolean): Promise<string | undefined> {
   const given = process.env["BLANKET_BACKUP_PASSPHRASE"];
   if (given !== undefined || !process.stdin.isTTY) return given || undefined;
-  const typed = await promptHidden("Passphrase for the secrets (empty leaves them out): ");
+  const typed = await promptHidden("Passphrase for the secrets: ");
   if (!isNew || typed === "" || typed === (await promptHidden("Repeat it: ")))
     return typed || undefined;
   throw new BlanketError("COMMAND_INVALID", "the two passphrases differ; try again.");

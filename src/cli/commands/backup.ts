@@ -1,3 +1,5 @@
+import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../client/failures.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { untilStopped } from "../actions/save.ts";
 import { asJson } from "../actions/submit.ts";
@@ -8,49 +10,73 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Backup extends Command {
   static override summary = "Save the whole cluster to a file.";
   static override description = [
-    "Saves cluster types, schedules, pools, access tokens, the owners' hours and all tasks, with their uploads and declared outputs, while the cluster runs. Ends with a list of what was left out, and exits with code 1 if data is missing. See docs/backup.md.",
-    "Secrets are saved only encrypted, with a passphrase from BLANKET_BACKUP_PASSPHRASE or a prompt. The rest of the file is not encrypted, and includes the variables of tasks. Needs the admin scope.",
+    "Saves cluster types, schedules, pools, access tokens, secrets, the owners' hours and all tasks, with their uploads, logs and results, while the cluster runs. If anything is missing, it saves the rest, names what is missing, and exits with code 1. See docs/backup.md.",
+    "Secrets need a passphrase, from BLANKET_BACKUP_PASSPHRASE or a prompt. The rest of the file is not encrypted, and includes the variables of tasks. Needs the admin scope.",
   ].join("\n\n");
   static override examples = [
     "blanket backup cluster.backup",
-    "blanket backup --results everything.backup",
+    "blanket backup --no-results --no-secrets small.backup",
   ];
   static override args = {
     file: wordArgument({
       required: true,
-      description: "An existing file is replaced once the new backup is whole.",
+      description:
+        "An incomplete backup does not replace an existing file, and goes to FILE.partial.",
     }),
   };
   static override flags = oclifFlags({
-    results: { kind: "switch", summary: "Also save the logs and result files of ended tasks." },
+    "no-results": { kind: "switch", summary: "Leave out logs and result files." },
+    "no-secrets": { kind: "switch", summary: "Leave out secrets, and ask for no passphrase." },
+    results: { kind: "switch", summary: "Save logs and result files, which is the default." },
     ...connectionFlags,
     ...jsonFlag,
   });
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Backup);
-    const { file } = args;
+    if (flags.results) refuseFlags(flags, ["no-results"], "cannot be combined with --results");
     const client = connect(flags);
-    const hasSecrets = (await client.secrets()).length > 0;
+    const hasSecrets = !flags["no-secrets"] && (await client.secrets()).length > 0;
     const passphrase = hasSecrets ? await readPassphrase(true) : undefined;
-    const options = { results: flags.results, passphrase, task: process.env["BLANKET_TASK_ID"] };
-    const ask = () => client.backup(options);
-    const { header, manifest } = await untilStopped(client, () => saveBackup(ask, file));
+    const task = process.env["BLANKET_TASK_ID"];
+    const options = { results: !flags["no-results"], passphrase, task };
+    const ask = () =>
+      flags["no-secrets"] ? withoutSecrets(client, options) : client.backup(options);
+    const lacking = hasSecrets && passphrase === undefined ? [noPassphrase] : [];
+    const { file, header, manifest } = await untilStopped(client, () =>
+      saveBackup(ask, args.file, lacking),
+    );
     const { counts, leftOut } = manifest;
     await print(
       flags.json
         ? asJson({ file, takenAt: rfc3339(header.at), counts, leftOut })
         : `saved to ${file}: ${contentsText(manifest)}\n`,
     );
+    const kept = file === args.file ? "" : `, and ${args.file} is unchanged`;
     reportLeftOut(
       leftOut,
-      `${file} lacks the missing data above, but restores the rest; fix the causes and back up again.`,
+      `${file} lacks the missing data above, but restores the rest${kept}; fix the causes and back up again.`,
     );
   }
+}
+
+/** A node of the baseline release does not count such secrets as missing. */
+const noPassphrase = {
+  what: "a passphrase: set BLANKET_BACKUP_PASSPHRASE, or pass --no-secrets",
+  isMissing: true,
+};
+
+/** A node of the baseline release refuses the field, and leaves out secrets without it. */
+function withoutSecrets(client: Client, options: Parameters<Client["backup"]>[0]) {
+  return client.backup({ ...options, secrets: false }).catch((error: unknown) => {
+    if (!hasCode(error, "FIELD_INVALID")) throw error;
+    return client.backup(options);
+  });
 }

@@ -1,9 +1,11 @@
+import { existsSync, realpathSync } from "node:fs";
+
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";
-import { verifyFile } from "../backup/file.ts";
+import { partialOf, verifyFile } from "../backup/file.ts";
 import { readPassphrase } from "../backup/passphrase.ts";
 import { contentsText, reportLeftOut } from "../backup/report.ts";
 import { sendBackup } from "../backup/send.ts";
@@ -51,6 +53,8 @@ export class Restore extends Command {
 
 async function restore(client: Client, file: string, isJson: boolean): Promise<void> {
   const { header, manifest } = await verifyFile(file);
+  const partial = partialOf(realpathSync(file));
+  if (existsSync(partial)) say(`${partial} is a later backup, but incomplete.`);
   const source = { header, passphrase: header.lock && (await readPassphrase(false)) };
   await client.beginRestore(source, manifest.requires);
   const sent = await sendBackup(client, file, source, manifest);

@@ -9,7 +9,7 @@ const passphrase = Type.Optional(
   Type.String({
     minLength: 1,
     maxLength: 1_024,
-    description: "Encrypts the secrets in the backup. Without it, they are left out.",
+    description: "Encrypts the secrets in the backup. Without it, they are missing.",
     examples: ["correct horse battery staple"],
   }),
 );
@@ -49,7 +49,12 @@ export const takeBackup = {
   summary: "Stream a backup of the whole cluster.",
   body: Type.Object(
     {
-      results: Type.Optional(Type.Boolean({ description: "Also save logs and result files." })),
+      results: Type.Optional(
+        Type.Boolean({ description: "If false, leave out logs and result files. Default: true." }),
+      ),
+      secrets: Type.Optional(
+        Type.Boolean({ description: "If false, leave out secrets. Default: true." }),
+      ),
       passphrase,
       task: Type.Optional(
         Type.String({

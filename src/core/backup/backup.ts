@@ -29,6 +29,9 @@ export const checkLabel = "passphrase check";
 /** The reason of a task or schedule that waits for `blanket restore --resume`. */
 export const restoredReason = "it was restored from a backup";
 
+/** Backups that tasks write into their own directories would double in size with each run. */
+export const earlierBackupReason = "it holds an earlier backup";
+
 export type TaskEntry = {
   readonly kind: "task";
   readonly record: TaskRecord;
@@ -53,6 +56,8 @@ export interface LeftOut {
   readonly what: string;
   /** It should be there, so the command fails. Otherwise it is left out by design. */
   readonly isMissing: boolean;
+  /** Only a machine that sleeps has it. An earlier backup may have it too. */
+  readonly isAsleep?: true;
 }
 
 /**

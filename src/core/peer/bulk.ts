@@ -118,6 +118,7 @@ function readArchivePart(fields: Fields): ArchivePart {
     ...(typeof offset === "number" && { offset }),
     ...(isItemPart(item) && { item }),
     ...(withHistory === true && { withHistory }),
+    ...(fields["withoutBackups"] === true && { withoutBackups: true }),
     ...(Array.isArray(lacks) && lacks.every(isStringPair) && { lacks }),
   };
 }

@@ -95,7 +95,7 @@ export type NodeRequest =
       /** Requests only `tarBytes`. */
       readonly isMeasured?: true;
       /** What to measure. */
-      readonly part?: Omit<ArchivePart, "withHistory" | "lacks">;
+      readonly part?: Omit<ArchivePart, "withHistory" | "withoutBackups" | "lacks">;
     }
   /** Responds with `done` if the timeout of this running task can change. Needs `amend`. */
   | { readonly kind: "retimable"; readonly id: TaskId }

@@ -41,11 +41,16 @@ export interface ArchivePart extends ArchiveFilter {
   readonly item?: ItemPart;
   /** Adds the usage history, for a copy or a backup. */
   readonly withHistory?: boolean;
+  /** Leaves out the files that are backups of a cluster. */
+  readonly withoutBackups?: boolean;
   /** Losses that the directory does not show, to be listed with the tarball's omissions. */
   readonly lacks?: readonly (readonly [path: string, reason: string])[];
 }
 
-export interface ArchiveQuery extends Omit<ArchivePart, "item" | "withHistory" | "lacks"> {
+export interface ArchiveQuery extends Omit<
+  ArchivePart,
+  "item" | "withHistory" | "withoutBackups" | "lacks"
+> {
   /** The stored outputs instead of the directory. Of the part, only `offset` applies to them. */
   readonly outputs?: boolean;
 }

@@ -7,32 +7,29 @@ import {
   omitted,
 } from "../../core/backup/backup.ts";
 import { closedAs, currentValue } from "../../core/backup/restored.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { hasNamedValue, valueIn } from "../../core/named/named.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { withoutSummary } from "../../core/record/chain.ts";
-import { endedAttemptsOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { Cipher } from "../../ports/cipher.ts";
 import type { BackupControl, BackupRequest } from "../../ports/control/backup.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { chunksOf } from "../base/chunks.ts";
-import { assertReady, errorMessage, type Session } from "../base/session.ts";
+import { assertReady, type Session } from "../base/session.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
-import { fetchFiles } from "../files/file-lists.ts";
-import { namedHolders } from "../files/possible-holders.ts";
-import { createResultFiles } from "../files/result-files.ts";
+import type { ResultFilesDeps } from "../files/result-files.ts";
 import { lagging } from "../groups/availability.ts";
 import type { HoursDeps } from "../hours/sync.ts";
 import { ownerNames } from "../query/export-tasks.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
+import { type BackupFiles, createBackupFiles } from "./files.ts";
 import { saveHours } from "./hours.ts";
 import { type Snapshot, type SnapshotDeps, takeSnapshot } from "./snapshot.ts";
 
 type BackupDeps = SnapshotDeps &
   HoursDeps &
-  Parameters<typeof createResultFiles>[0] & {
+  ResultFilesDeps & {
     readonly session: Session;
     readonly tokens: Tokens;
     readonly quarantine: Quarantine;
@@ -42,12 +39,9 @@ type BackupDeps = SnapshotDeps &
 interface Run {
   readonly deps: BackupDeps;
   readonly request: BackupRequest;
-  /** The hashes of the blobs that were written or reported. */
-  readonly blobs: Set<string>;
+  readonly files: BackupFiles;
   /** The ended records of groups that were retried before they were read. */
   readonly reopened: Map<TaskId, TaskRecord>;
-  /** The tasks whose results were lost with a removed node, by its name. */
-  readonly gone: Map<string, Set<TaskId>>;
 }
 
 /** Records per store read. */
@@ -73,7 +67,7 @@ export function createBackup(deps: BackupDeps): BackupControl["backup"] {
   return (request) => {
     assertReady(deps);
     if (deps.session.isSyncing) throw lagging("the cluster's records");
-    return tracked({ deps, request, blobs: new Set(), reopened: new Map(), gone: new Map() });
+    return tracked({ deps, request, files: createBackupFiles(deps), reopened: new Map() });
   };
 }
 
@@ -114,10 +108,7 @@ async function* items(run: Run): AsyncGenerator<BackupItem> {
   // At the end, because a node deletes a blob that stays unused for long.
   if (blob !== undefined) yield blob;
   for (const each of snapshot.leftOut) yield { kind: "left-out", ...each };
-  for (const [node, { size }] of run.gone) {
-    const why = `${node} was removed from the cluster, and no other node has a copy`;
-    yield omitted(`the results of ${size} ${size === 1 ? "task" : "tasks"}: ${why}`);
-  }
+  yield* run.files.absentResults();
   yield* neverSaved(run);
 }
 
@@ -126,7 +117,8 @@ async function lockFor({
   request,
 }: Run): Promise<Pick<BackupHeader, "lock"> & { cipher?: Cipher }> {
   const { ports, named } = deps;
-  if (request.passphrase === undefined || named.all("secret").length === 0) return {};
+  const isWanted = request.secrets !== false && named.all("secret").length > 0;
+  if (!isWanted || request.passphrase === undefined) return {};
   const salt = hexOf(ports.random.bytes(saltBytes));
   const cipher = await ports.cipher.withPassphrase(request.passphrase, salt);
   return { cipher, lock: { salt, check: cipher.encrypt(checkLabel, "") } };
@@ -142,51 +134,12 @@ function cancelled(record: TaskRecord, { at }: Snapshot): TaskRecord {
 
 async function* taskItems(run: Run, records: readonly TaskRecord[]): AsyncGenerator<BackupItem> {
   for (const record of records)
-    if (referencedFiles(record).length > 0) yield* blobItems(run, record);
+    if (referencedFiles(record).length > 0) yield* run.files.blobsOf(record);
   for (const record of records)
     yield { kind: "task", record: withoutSummary(record), nodes: ownerNames(run.deps, record) };
-  if (run.request.results !== true) return;
+  if (run.request.results === false) return;
   for (const record of records) {
-    if (record.decided.value.phase === "CLOSED") yield* resultItems(run, record);
-  }
-}
-
-async function* blobItems({ deps, blobs }: Run, record: TaskRecord): AsyncGenerator<BackupItem> {
-  const { ports, members } = deps;
-  const wanted = referencedFiles(record).filter(({ sha256 }) => !blobs.has(sha256));
-  const holders = [...everyNode(deps), ...namedHolders(record)];
-  const { expanded, unreachable } = await fetchFiles(deps, wanted, holders);
-  const { named } = record.decided.spec;
-  for (const { path, sha256 } of [...wanted, ...expanded]) {
-    if (blobs.has(sha256)) continue;
-    blobs.add(sha256);
-    const sizeBytes = await ports.files.keepBlob(sha256);
-    if (sizeBytes !== undefined) {
-      yield { kind: "blob", sha256, sizeBytes, bytes: ports.files.readBlob(sha256) };
-      continue;
-    }
-    const what = `the file ${path} of the ${named ? `${named.kind} ${named.name}` : `task ${record.id}`}`;
-    const away = unreachable.map(members.nameOf).join(", ");
-    const isNeeded = record.decided.value.phase !== "CLOSED";
-    if (away !== "") yield missing(`${what}: ${away} may have it, but could not be reached`);
-    else yield (isNeeded ? missing : omitted)(`${what}: no node has it any longer`);
-  }
-}
-
-async function* resultItems({ deps, gone }: Run, record: TaskRecord): AsyncGenerator<BackupItem> {
-  const { id } = record;
-  for (const attempt of endedAttemptsOf(record)) {
-    try {
-      // Undefined if retention or a quota has deleted the files.
-      const bytes = await createResultFiles(deps).pack(id, attempt, { withHistory: true });
-      if (bytes !== undefined) yield { kind: "results", id, attempt, bytes };
-    } catch (error) {
-      if (!(error instanceof BlanketError)) throw error;
-      if (error.code === "TASK_UNKNOWN") return;
-      const node = String(error.details["node"]);
-      if (error.code === "FILES_GONE") gone.set(node, (gone.get(node) ?? new Set()).add(id));
-      else yield missing(`the results of ${id}, attempt ${attempt}: ${errorMessage(error)}`);
-    }
+    if (record.decided.value.phase === "CLOSED") yield* run.files.resultsOf(record);
   }
 }
 
@@ -203,11 +156,12 @@ async function* namedItems(
   if (named === undefined || named.kind === "restore") return;
   const secret = valueIn(record, "secret");
   if (secret === undefined) {
-    yield* blobItems(run, record);
+    yield* run.files.blobsOf(record);
     return yield { kind: "named", named };
   }
   const { name } = named;
-  if (cipher === undefined) return yield omitted(`the secret ${name}: no passphrase was given`);
+  if (run.request.secrets === false) return yield omitted(`the secret ${name}, as requested`);
+  if (cipher === undefined) return yield missing(`the secret ${name}: no passphrase was given`);
   const text = run.deps.ports.cipher.decrypt(name, secret.value);
   if (text === undefined) return yield missing(`the secret ${name}: this node lacks its key`);
   const locked = { ...named, secret: { ...secret, value: cipher.encrypt(name, text) } };
@@ -222,9 +176,9 @@ function* neverSaved({ deps, request }: Run): Generator<BackupItem> {
   if (ports.store.status().corrupted)
     yield missing(`any records in the damaged store of ${options.name}`);
   yield omitted(
-    request.results === true
-      ? "the logs and result files of unfinished tasks"
-      : "logs and result files (--results adds them)",
+    request.results === false
+      ? "logs and result files, as requested"
+      : "the logs and result files of unfinished tasks",
   );
   yield omitted("where and when the earlier attempts of unfinished tasks ran");
   yield omitted(

@@ -13,6 +13,7 @@ import {
   restoredRecords,
   restoredSchedule,
 } from "../../core/backup/restored.ts";
+import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -290,11 +291,31 @@ async function restoreNamed(
     isDeleted(current) ? undefined : (current ?? value),
   );
   if (after === undefined) return [deleted];
-  if (before !== undefined) return [unchanged];
+  if (before !== undefined)
+    return [conflictOf(deps, named, { [kind]: before }, { [kind]: value }) ?? unchanged];
   const ticks = schedule?.queue.length ?? 0;
   return ticks === 0
     ? ["restored"]
     : ["restored", omitted(`the queued ticks of the schedule ${name} (${ticks}): backfill them`)];
+}
+
+/** Compares what a user has defined, and not the state or the time of the last change. */
+function conflictOf(
+  deps: RestoreDeps,
+  { kind, name }: NamedHeader,
+  ...values: readonly Partial<NamedValues>[]
+): LeftOut | undefined {
+  const [one, other] = values.map(({ secret, schedule, type, pool }) => [
+    secret && deps.ports.cipher.decrypt(name, secret.value),
+    schedule?.definition,
+    type?.toml,
+    type?.includes,
+    pool?.limit,
+  ]);
+  // After the resume, a difference is an edit of the restored one.
+  if (isResumed(deps) || sameData(one, other)) return undefined;
+  const advice = "remove it, and restore again";
+  return missing(`the ${kind} ${name}: this cluster has a different one; ${advice}`);
 }
 
 export async function restoreResults(

@@ -7,8 +7,11 @@ import type {
 import type { TaskId } from "../../core/ids.ts";
 
 export interface BackupRequest {
+  /** False leaves out logs and result files. */
   readonly results?: boolean;
-  /** Without it, secrets are left out. */
+  /** False leaves out secrets. */
+  readonly secrets?: boolean;
+  /** Without it, secrets are missing. */
   readonly passphrase?: string;
   /** The task that takes the backup. It is saved as cancelled. */
   readonly task?: string;

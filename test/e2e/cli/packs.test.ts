@@ -119,7 +119,7 @@ function frogs(...indexes: number[]): string {
 
 test.each([
   { save: ["export"], load: "import" },
-  { save: ["backup", "--results"], load: "restore" },
+  { save: ["backup"], load: "restore" },
 ])("$load brings back the logs, outputs and results of items", async ({ save, load }) => {
   const command = "echo $i | tee out; echo R=r$i > $BLANKET_OUTPUT; [ $i != 2 ]";
   const { id } = await submit(command, { range: "1-3", pack: 3 }, { name: load, outputs: ["out"] });
@@ -140,7 +140,9 @@ test("get blames the missing files of a restored pack, and still finds its outpu
   const { id } = await submit("touch out", { range: "1-3", pack: 3 }, { outputs: ["out"] });
   await client.wait(id);
   const directory = await tempDirectory();
-  expect(await cli.blanket("backup", join(directory, "backup"))).toMatchObject({ code: 0 });
+  expect(await cli.blanket("backup", "--no-results", join(directory, "backup"))).toMatchObject({
+    code: 0,
+  });
   const fresh = await startTestNode();
   onTestFinished(() => fresh.dispose());
   const { blanket } = createCli(fresh.url);

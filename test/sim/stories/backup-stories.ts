@@ -29,7 +29,7 @@ interface Complete {
 async function readBackup(control: Control): Promise<Backup> {
   const items: BackupItem[] = [];
   const blobs: Uint8Array[][] = [];
-  for await (const item of control.backup({})) {
+  for await (const item of control.backup({ results: false, secrets: false })) {
     if (item.kind === "blob") blobs.push(await Array.fromAsync(item.bytes));
     else items.push(item);
   }

@@ -233,6 +233,7 @@ test("a backup names an output that only unreachable nodes have", async () => {
   await source.pass(10_000);
   expect(await missingIn(await backUp(source))).toMatchObject([
     { what: expect.stringContaining(prod.id) },
+    { what: expect.stringContaining("the results of 1 task") },
   ]);
 });
 
