@@ -1,17 +1,17 @@
-// The paths that a task names itself. An upload sends them although Git ignores them. Python's
-// `_declared.py` follows this file. @see docs/files-reference.md#ignored-files
+// The paths that a task says it reads. An upload sends them although Git ignores them. Outputs are
+// not among them, because an old one would pass for the task's own. Python's `_declared.py` follows
+// this file. @see docs/files-reference.md#ignored-files
 
 import { outputMatcher, outputSearcher } from "./select.ts";
 
 /** The fields of a submission, an edit or a task. */
 export interface DeclaringFields {
   readonly checkpointPaths?: readonly string[] | null | undefined;
-  readonly outputs?: readonly string[] | null | undefined;
   readonly stdin?: string | null | undefined;
 }
 
-export function declaredByTask({ checkpointPaths, outputs, stdin }: DeclaringFields): string[] {
-  return naming(checkpointPaths, [outputs, stdin]);
+export function declaredByTask({ checkpointPaths, stdin }: DeclaringFields): string[] {
+  return naming(checkpointPaths, [stdin]);
 }
 
 /** `table` has the keys of a type's file, which may be invalid. */
@@ -19,8 +19,7 @@ export function declaredByType(table: unknown): string[] {
   return [tableOf(table), ...stepsOf(table)].flatMap((keys) => {
     const { step, file, files } = tableOf(keys["each"]);
     const items = step === undefined ? [file, files] : [];
-    const paths = [keys["outputs"], keys["optional_outputs"], keys["uses"], ...items];
-    return naming(keys["checkpoint_paths"], paths);
+    return naming(keys["checkpoint_paths"], [keys["uses"], ...items]);
   });
 }
 
@@ -30,7 +29,7 @@ export function typesOfSteps(table: unknown): string[] {
 }
 
 /**
- * `*` names nothing, and an output such as `*.json` would take along a file of keys. So a pattern
+ * `*` names nothing, and an input such as `*.json` would take along a file of keys. So a pattern
  * must begin with a name, and that of a checkpoint must have more than wildcards.
  */
 function naming(checkpoints: unknown, others: readonly unknown[]): string[] {

@@ -114,6 +114,24 @@ test("edit, retry and schedules send the checkpoint that the task declares", asy
   expect((await blanket("schedule run training --follow")).out).toContain("retried");
 });
 
+test("an old output that Git ignores does not stand in for a new one", async () => {
+  const files = { ".gitignore": "model", model: "old", a: "" };
+  const { start, blanket, read } = await createProject(node.url, files);
+  const codeOf = async (flags, command) => (await start(`run -f . ${flags}`, command).ended).code;
+  expect(await codeOf("--output model --wait", "true")).toBe(1);
+  // The task has not seen the local file, so its own does not replace that.
+  expect(await codeOf("--output model --get .", "echo new > model")).toBe(1);
+  expect(read("model")).toBe("old");
+  await blanket("run -f . --output model --checkpoint model --wait", "grep old model");
+});
+
+test("an output that an earlier download wrote is still up to date", async () => {
+  const { blanket, read } = await createProject(node.url, { ".gitignore": "app", a: "" });
+  await blanket("run -f . --output app --get .", "test -e app || echo first > app");
+  await blanket("run -f . --output app --get .", "test -e app || echo second > app");
+  expect(read("app")).toBe("first\n");
+});
+
 test("a node's own type includes no .git or dotenv file that it does not name", async () => {
   const paths = ["a", ".env", ".env.named", ".git/config"].map((name) => `lib/${name}`);
   const types = filesAt(await tempDirectory());

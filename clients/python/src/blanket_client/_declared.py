@@ -1,4 +1,4 @@
-"""The paths that a task names itself. Follows `core/output/declared-paths.ts`."""
+"""The paths that a task says it reads. Follows `core/output/declared-paths.ts`."""
 
 import re
 from collections.abc import Callable, Iterable, Sequence
@@ -13,14 +13,14 @@ ALTERNATIVES = re.compile(r"\{([^{}]*,[^{}]*)\}")
 
 def declared_paths(request: Callable[[str, str], Any], task: Json, file: Any = None) -> list[str]:
     """`task` has the fields of a submission, and `file` the keys of a submitted file."""
-    patterns = _naming(task.get("checkpointPaths"), [task.get("outputs"), task.get("stdin")])
+    patterns = _naming(task.get("checkpointPaths"), [task.get("stdin")])
     names = [] if "/" in task["type"] else [task["type"]]
 
     def add(table: Any) -> None:
         steps = map(_table, _table(_table(table).get("steps")).values())
         for keys in [_table(table), *steps]:
             each = _table(keys.get("each"))
-            paths = [keys.get(key) for key in ("outputs", "optional_outputs", "uses")]
+            paths = [keys.get("uses")]
             paths += [] if "step" in each else [each.get("file"), each.get("files")]
             patterns.extend(_naming(keys.get("checkpoint_paths"), paths))
             names.extend(one for one in _texts([keys.get("type")]) if one not in names)
@@ -37,7 +37,7 @@ def declared_paths(request: Callable[[str, str], Any], task: Json, file: Any = N
 
 
 def _naming(checkpoints: Any, others: Iterable[Any]) -> list[str]:
-    """`*` names nothing, and an output such as `*.json` would take along a file of keys."""
+    """`*` names nothing, and an input such as `*.json` would take along a file of keys."""
     saved = [one for one in _texts([checkpoints]) if re.search(r"[^*?./]", one)]
     return saved + [one for one in _texts(others) if re.match(r"(\./)*\.?[^*?\[./]", one)]
 
