@@ -169,6 +169,7 @@ export const supportedFeatures: readonly string[] = [
   taskSecretsFeature,
   sameDirectoryFeature,
   untimedFeature,
+  "unfinished-paths",
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

@@ -19,6 +19,7 @@ import { createIsolationRecord } from "./named/isolation-record.ts";
 import { createNamedRecords } from "./named/named-records.ts";
 import { createSecretKeys } from "./named/secret-keys.ts";
 import { createNamedTakeover } from "./named/takeover.ts";
+import { noteUnfinished } from "./named/unfinished-paths.ts";
 import { createNotifier } from "./notifications/notifier.ts";
 import { declarePoolGauges } from "./pools/gauges.ts";
 import { createGranter } from "./pools/granter.ts";
@@ -65,6 +66,7 @@ function createGroupServices(cluster: ClusterServices) {
 function createNamedServices(cluster: ReturnType<typeof createGroupServices>) {
   const { lifecycle, named, session, announce, picker } = cluster;
   const services = { ...cluster, namedRecords: createNamedRecords(cluster) };
+  cluster.collector.beforeDeleting((records) => noteUnfinished(services, records));
   lifecycle.add(createNamedTakeover(cluster));
   lifecycle.add(createFileReader(cluster));
   lifecycle.add(createIncludeFetcher(cluster));

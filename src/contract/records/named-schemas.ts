@@ -153,6 +153,9 @@ const values = Type.Object({
   pause: Type.Object(changed),
   restore,
   accounts,
+  "unfinished-paths": listOf(
+    Type.Object({ pathHash: text, account: Type.Optional(text), finishedAt: milliseconds }),
+  ),
 });
 
 /**

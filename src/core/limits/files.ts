@@ -103,4 +103,6 @@ export const fileLimits = {
   namedPathsMax: 5_000,
   /** The files below one directory or glob whose times are read before a step starts. */
   stampedFilesMax: 10_000,
+  /** The newest half-written paths that each of their 256 records keeps, within `specBytesMax`. */
+  unfinishedPathsMax: 400,
 } as const;

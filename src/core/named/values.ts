@@ -44,6 +44,14 @@ export type Restore = {
   readonly phase: "loading" | "paused" | "resumed";
 };
 
+/** The path of a `creates` whose last writer did not succeed, and has been deleted. */
+export type UnfinishedPath = {
+  readonly pathHash: string;
+  readonly account?: string;
+  /** Unix milliseconds. */
+  readonly finishedAt: number;
+};
+
 /**
  * The value of each kind of named record. A kind's name is also the feature that it requires.
  * @see docs/protocol.md#named-records
@@ -56,6 +64,7 @@ export type NamedValues = {
   readonly pause: TypePause;
   readonly restore: Restore;
   readonly accounts: Isolation;
+  readonly "unfinished-paths": readonly UnfinishedPath[];
 };
 
 export type NamedKind = keyof NamedValues;

@@ -1,3 +1,5 @@
+import { limits } from "../limits.ts";
+import type { UnfinishedPath } from "../named/values.ts";
 import type { TaskRecord } from "../record/record.ts";
 import { isSensor } from "../spec/spec.ts";
 import type { Environment } from "../task-type/environment.ts";
@@ -61,6 +63,20 @@ export function formerWriter(record: TaskRecord): FormerWriter | undefined {
     finishedAt: finishedAt(record) || startedAt,
     isSuccess: ownState(record) === "SUCCESS",
   };
+}
+
+/** The unfinished paths once the last writer of one path is deleted. Undefined if none is left. */
+export function afterDeleting(
+  paths: readonly UnfinishedPath[] | undefined,
+  pathHash: string,
+  { account, finishedAt: endedAt, isSuccess }: Writer,
+): readonly UnfinishedPath[] | undefined {
+  const known = paths?.find((one) => one.pathHash === pathHash && one.account === account);
+  if (known !== undefined && known.finishedAt >= endedAt) return paths;
+  const next = (paths ?? []).filter((one) => one !== known);
+  if (!isSuccess)
+    next.push({ pathHash, ...(account && { account }), finishedAt: Math.ceil(endedAt) });
+  return next.length === 0 ? undefined : next.slice(-limits.unfinishedPathsMax);
 }
 
 /** Whether a path that exists is not what a task left that failed or has not ended. */

@@ -38,7 +38,6 @@ import type { JournalEntry } from "./journal.ts";
  * - `summaries`: the start up to which `summary` and `changed` are complete
  * - `hoursBoot`: the last start of a version that counts hours
  * - `hoursRunning`: the run time so far of long attempts, as JSON
- * - `unfinished/<hash of a path>/<task id>`: a deleted step that failed to create it, as JSON
  * - `schema`: the layout version, written by the store itself
  * - `corrupted`: set to 1 by the store if synced records were lost
  *

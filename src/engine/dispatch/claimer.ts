@@ -16,6 +16,7 @@ import type { Runs } from "../execution/runs.ts";
 import type { Prepared } from "../execution/start-hooks.ts";
 import type { Worker, Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import type { GpuCap } from "./gpu-cap.ts";
@@ -28,6 +29,7 @@ interface ClaimerDeps {
   readonly secrets: Secrets;
   readonly tokens: Tokens;
   readonly replica: Replica;
+  readonly named: NamedIndex;
   readonly members: Members;
   readonly decisions: Decisions;
   readonly workers: Workers;

@@ -27,6 +27,7 @@ import { fetchFiles } from "../files/file-lists.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { chargeFor } from "../hours/meter.ts";
 import type { Members } from "../membership/members.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import { writersOf } from "../replica/path-writers.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { fetchTypeVersion, type FetchTypeDeps, standInForLostFile } from "./fetch-type.ts";
@@ -42,6 +43,7 @@ export interface AttemptPlanDeps extends FetchTypeDeps, TaskCredentialDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
+  readonly named: NamedIndex;
   readonly members: Members;
   readonly secrets: Secrets;
   readonly drivers: Drivers;
@@ -178,6 +180,8 @@ export async function fillDirectory(
   for (;;) {
     try {
       if (plan.creates !== undefined && (await isCreated(deps, spec, plan.creates))) {
+        // A new node does not know all the writers of the path yet.
+        if (deps.session.isSyncing) return { kind: "incomplete" };
         // Readers of logs and results expect every ended task to have a directory.
         const { cwd: _cwd, ...directory } = plan.directory;
         await files.prepare({ ...directory, account, files: [], include: [] });
@@ -198,13 +202,9 @@ export async function fillDirectory(
 }
 
 /** Whether the path exists, and is not what an attempt left that failed or has not ended. */
-async function isCreated(
-  { ports, replica }: AttemptPlanDeps,
-  person: Person,
-  path: string,
-): Promise<boolean> {
-  if (!(await existsFor(ports, person, path))) return false;
-  return isComplete(await writersOf(ports, replica, path), person.account);
+async function isCreated(deps: AttemptPlanDeps, person: Person, path: string): Promise<boolean> {
+  if (!(await existsFor(deps.ports, person, path))) return false;
+  return isComplete(writersOf(deps, path), person.account);
 }
 
 /**

@@ -15,7 +15,6 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
-import { notesAfter } from "../replica/path-writers.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isArchivedHere, archiveTask } from "./archive-task.ts";
 
@@ -58,23 +57,34 @@ export interface Collector {
   /** Per-task lock held during deletion, because the same idempotency key can recreate this id. */
   withDeletionLock<T>(id: TaskId, work: () => Promise<T>): Promise<T>;
   isDeleting(id: TaskId): boolean;
+  /** Adds work that precedes each deletion. If it throws, the records stay. */
+  beforeDeleting(hook: DeletionHook): void;
 }
+
+type DeletionHook = (records: readonly TaskRecord[]) => Promise<void>;
 
 interface State {
   readonly deps: CollectorDeps;
   readonly deletionLocks: KeyedQueue<TaskId>;
   /** When to retry tasks that could not be archived, in monotonic milliseconds. */
   readonly archiveRetryAt: Map<TaskId, number>;
+  readonly hooks: DeletionHook[];
 }
 
 export function createCollector(deps: CollectorDeps): Collector {
-  const state: State = { deps, deletionLocks: createKeyedQueue(), archiveRetryAt: new Map() };
+  const state: State = {
+    deps,
+    deletionLocks: createKeyedQueue(),
+    archiveRetryAt: new Map(),
+    hooks: [],
+  };
   return {
     collect: (ids, shouldDelete, isBlocking) => collect(state, ids, shouldDelete, isBlocking),
     isArchiveRetryPending: (id) =>
       (state.archiveRetryAt.get(id) ?? 0) > deps.ports.clock.monotonic(),
     withDeletionLock: state.deletionLocks.run,
     isDeleting: state.deletionLocks.isBusy,
+    beforeDeleting: (hook) => void state.hooks.push(hook),
   };
 }
 
@@ -152,7 +162,7 @@ async function tryArchive(
  * files first: once the record is gone, its key may create a task that uses the same directory.
  */
 async function removeAll(
-  { deps, archiveRetryAt }: State,
+  { deps, archiveRetryAt, hooks }: State,
   chosen: readonly TaskId[],
   shouldDelete: IsStillSelected,
 ): Promise<void> {
@@ -163,15 +173,15 @@ async function removeAll(
     .filter(({ id, record }) => shouldDelete(id, record) && !deps.cleanupIndex.owed.has(id));
   if (toDelete.length === 0) return;
   const records = toDelete.flatMap(({ record }) => record ?? []);
+  for (const hook of hooks) await hook(records);
   for (const { id } of records) await removeFiles(deps, id);
-  const notes = await notesAfter(ports, records);
   const tombstones = new Map(records.map((record) => [record.origin, deps.gone.add(record)]));
   // A vote that overtakes the first write of a record stores a draft beside it.
   const drafts = toDelete
     .filter(({ id }) => votes.drafts.has(id))
     .map(({ id }): StoreOperation => ({ kind: "delete", table: "draft", key: id }));
   const deleted = [...records.flatMap(deletions), ...drafts];
-  await ports.store.write([...deleted, ...notes, ...tombstones.values()]);
+  await ports.store.write([...deleted, ...tombstones.values()]);
   for (const { id } of toDelete) {
     replica.forget(id);
     replica.drop(id);

@@ -38,6 +38,7 @@ import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import { moveVoters } from "../replication/move-voters.ts";
@@ -49,6 +50,7 @@ interface CreatorDeps {
   readonly secrets: Secrets;
   readonly tokens: Tokens;
   readonly replica: Replica;
+  readonly named: NamedIndex;
   readonly gone: GoneNumbers;
   readonly members: Members;
   readonly votes: Votes;

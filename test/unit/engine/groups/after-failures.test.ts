@@ -97,6 +97,33 @@ describe.each(["rm", "retention", "both"])("after %s", (removal) => {
   );
 });
 
+test("a node that joins later also ignores what a deleted step has left", async () => {
+  const cluster = await startGroupCluster(
+    ["rabbit", "otter", "badger", "vole"],
+    {},
+    { vole: { isLate: true } },
+  );
+  const { machines, restartAll, script, submit, ended, runs, age } = cluster;
+  script.make = { exits: [1] };
+  const first = await ended(
+    await cluster.workflow('steps.make = { command = "make", creates = "/x" }'),
+  );
+  await age(100);
+  await expect(cluster.find(first)).rejects.toMatchObject({ code: "TASK_UNKNOWN" });
+
+  script.make = {};
+  await cluster.start("vole");
+  machines.vole.files().pathExists = async () => true;
+  await restartAll();
+  const next = async () => ended(await submit({ type: "flow", tags: ["vole"] }));
+  const second = await next();
+  expect(runs.length).toBe(2);
+  await cluster.at((control) => control.remove(second.id, false));
+  await age(200);
+  await next();
+  expect(runs.length).toBe(2);
+});
+
 test("a sensor ends at the run's timeout, whatever the run's retries", async () => {
   const { script, workflow, ended, runs } = await startGroupCluster(alone);
   script.probe = { exits: [1] };
