@@ -1,3 +1,4 @@
+import type { SourceFile } from "../core/group/source-files.ts";
 import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
 import type { LogLoss } from "../core/log/loss.ts";
@@ -299,6 +300,11 @@ export interface Files extends BlobFiles {
     paths: readonly string[],
     trees: readonly string[],
   ): Promise<Stamps | undefined>;
+  /**
+   * The sources at any depth, without hidden files and installed packages. Undefined if `directory`
+   * cannot be read or is too large.
+   */
+  listSources(directory: string): Promise<readonly SourceFile[] | undefined>;
   hasAttempt(id: TaskId, attempt: number): Promise<boolean>;
   /** Extracts another node's `pack`. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   stageCopy(archive: AsyncIterable<Uint8Array>): Promise<StagedCopy>;

@@ -277,6 +277,7 @@ export function createMemoryFiles(
       Object.keys(sources).some((source) => `${source}/`.startsWith(`${path}/`)),
     localDirectoryId: async () => undefined,
     stampFiles: async () => ({}),
+    listSources: async () => [],
     hasAttempt: async (id, attempt) => directories.has(nameOf(id, attempt)),
     async stageCopy(archive) {
       const copy = await unzipped(archive, clock.now());

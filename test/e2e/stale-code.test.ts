@@ -80,6 +80,53 @@ describe("a retry in a directory", { timeout: 120_000 }, () => {
     expect(out).toContain("v2");
   });
 
+  test("repeats the steps that may load a file which no command names", async () => {
+    const run = project("import", {
+      "f.toml": `steps.fit = { command = "sh fit.sh", tags = ["node:otter"] }
+        steps.inline.command = "echo plot"
+        steps.sure = { command = "sh sure.sh", uses = ["sure.sh"] }
+        steps.last = { needs = ["fit"], command = "cat model; sh plot.sh; sh score.sh; false" }`,
+      "fit.sh": ". lib/net.sh; . ./score.sh; echo {} >loss.json; mkdir -p copy; cp lib/* copy",
+      "lib/net.sh": "echo v1 >model",
+      "score.sh": "true",
+      "plot.sh": "true",
+      "sure.sh": "true",
+    });
+    async function planAfter(files: Record<string, string>, flag = "--dry-run") {
+      write("import", files);
+      const { out, err } = await run(`retry import ${flag}`);
+      return out + err;
+    }
+    await run("submit ./f.toml --here -d --name import --wait");
+    const own = readFileSync(at("import/f.toml"), "utf8");
+    const unrelated = { "plot.sh": ":", "notes.md": "", "f.toml": own };
+    expect(await planAfter(unrelated)).toContain("Changed for inline: the file plot.sh\n");
+    expect(await planAfter({})).toContain("2 of 4 steps");
+
+    const plan = await planAfter({ "lib/net.sh": "echo v2 >model" }, "--follow");
+    expect(plan).toContain("Changed for fit: the file lib/net.sh\n");
+    expect(plan).toContain("Repeated only to be safe: fit, inline.");
+    expect(readFileSync(at("import/model"), "utf8")).toBe("v2\n");
+    expect(await planAfter({})).toContain("1 of 4 steps");
+    expect(await planAfter({ "score.sh": ":" })).toContain("fit: the file score.sh\n");
+    expect(await planAfter({ "rates.yaml": "" })).toContain("rates.yaml");
+  });
+
+  test("keeps the other items after an edit of one item's settings, but not of a module", async () => {
+    const run = project("sweep", {
+      "train.sh": ". ./net.sh; grep good $1 # 1 2 3",
+      "net.sh": "true",
+      "1.yaml": "good",
+      "2.yaml": "good",
+      "3.yaml": "bad",
+    });
+    await run("run --here -d --array 1-3 --name sweep --wait -- sh train.sh {}.yaml");
+    write("sweep", { "3.yaml": "good" });
+    expect((await run("retry sweep --dry-run")).out).toContain("1 of 3 members");
+    write("sweep", { "net.sh": ":" });
+    expect((await run("retry sweep --dry-run")).out).toContain("3 of 3 members");
+  });
+
   test("repeats a step at most once for a file that it writes", async () => {
     const run = project("own", {
       "f.toml": `steps.fit.command = "cp in model; date >log; cp in new"\n${failing}`,
@@ -157,14 +204,14 @@ describe("a retry in a directory", { timeout: 120_000 }, () => {
         steps.rows = { command = "cat $BLANKET_ITEM.csv", array = "1-2" }
         steps.inner.type = "stale_inner"\n${failing}`,
       "typo.toml": 'steps.fit = { command = "true", uses = ["lbi/"] }',
-      "lib/x.py": "1",
+      "lib/x.dat": "1",
       "1.csv": "1",
       "2.csv": "1",
       "a.sh": "true",
     });
     await run("apply stale_inner.toml");
     await run("submit ./f.toml --here -d --name uses --wait");
-    write("uses", { "lib/x.py": "22", "2.csv": "22", "a.sh": "touch again" });
+    write("uses", { "lib/x.dat": "22", "2.csv": "22", "a.sh": "touch again" });
     const { out, err } = await run("retry uses --wait");
     for (const text of ["the file lib", "the file 2.csv", "1 of 2 members", "the file a.sh"])
       expect(out + err).toContain(text);

@@ -15,6 +15,7 @@ import { listInputs, saveInputs } from "./inputs/input-list.ts";
 import { findIncludes, isEmpty, placeInputs, placeResult } from "./inputs/place-files.ts";
 import { openWithItems } from "./item-files.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
+import { listSources } from "./list-sources.ts";
 import { exists } from "./live-files.ts";
 import { readHole, trimLogs } from "./log-holes.ts";
 import { readLog } from "./log-reading.ts";
@@ -74,6 +75,7 @@ export function createDiskFiles(
     directoryOf: directories.pathOf,
     localDirectoryId,
     stampFiles,
+    listSources,
     async prepare(plan) {
       const isNew = await directories.make(plan);
       if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);

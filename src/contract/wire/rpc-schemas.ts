@@ -146,6 +146,19 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("commands"), id: Type.Optional(taskId) }),
   Type.Object({ kind: Type.Literal("type"), name: text }),
   Type.Object({ kind: Type.Literal("stamps"), directory: text, paths: texts, trees: texts }),
+  Type.Object({
+    kind: Type.Literal("sources"),
+    query: Type.Object({
+      directory: text,
+      from: count,
+      until: count,
+      ofOthers: texts,
+      ofItems: texts,
+      written: texts,
+      typeFiles: texts,
+    }),
+    account: Type.Optional(text),
+  }),
   Type.Object({ kind: Type.Literal("workers"), skip: Type.Optional(count) }),
   Type.Object({ kind: Type.Literal("add-workers"), tags: texts, count, workerKind }),
   Type.Object({
@@ -332,6 +345,10 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("spec"), spec }),
   Type.Object({ kind: Type.Literal("channel-test"), id: text, channel: text, node: text }),
   Type.Object({ kind: Type.Literal("stamps"), stamps: Type.Optional(namedTexts) }),
+  Type.Object({
+    kind: Type.Literal("sources"),
+    changed: Type.Optional(listOf(Type.Object({ path: text, changedAt: count }))),
+  }),
   Type.Object({ kind: Type.Literal("deliveries"), deliveries: listOf(delivery) }),
   Type.Object({
     kind: Type.Literal("type"),

@@ -22,11 +22,20 @@ function captured(text: string, pattern: RegExp): readonly string[] {
   return [...text.matchAll(pattern)].map((match) => match.slice(1).join(""));
 }
 
+export function isScript(path: string): boolean {
+  return code.test(path);
+}
+
 /**
  * The paths and globs that a command in any language may read, relative to `cwd`. Most are words
  * that name no file. Those that it clearly writes are left out.
  */
 export function pathsIn(command: string, variables: Environment, cwd: string): readonly string[] {
+  return namedIn(command, variables, cwd).read;
+}
+
+/** Like `pathsIn`, with the paths that the command clearly writes. */
+export function namedIn(command: string, variables: Environment, cwd: string) {
   const valueOf = (name = "") => (Object.hasOwn(variables, name) ? variables[name] : undefined);
   const text = command
     .replaceAll(evaluated, (all, name: string) => valueOf(name) ?? all)
@@ -37,6 +46,8 @@ export function pathsIn(command: string, variables: Environment, cwd: string): r
     );
   const words = [
     ...(text.match(word) ?? []),
+    // The shell joins the parts of `"$NAME".yaml`.
+    ...(text.replaceAll(/["']/g, "").match(word) ?? []),
     ...captured(text, quotedWithSpace),
     ...captured(text, pythonModule).map((name) => `${name.replaceAll(".", "/")}.py`),
     ...(/\bmake\b/.test(text) ? ["Makefile", "makefile"] : []),
@@ -51,7 +62,10 @@ export function pathsIn(command: string, variables: Environment, cwd: string): r
   const outputs = new Set(inAnyDirectory(captured(text, written)));
   // A lone `*` is more often a product or a part of SQL than a glob.
   const paths = inAnyDirectory(words.filter((each) => /[\p{L}\d]/u.test(each)));
-  return [...new Set(paths)].filter((path) => !outputs.has(path) && path.length <= pathLengthMax);
+  return {
+    read: [...new Set(paths)].filter((path) => !outputs.has(path) && path.length <= pathLengthMax),
+    written: [...outputs],
+  };
 }
 
 /** Undefined for an absolute path outside `cwd`. */

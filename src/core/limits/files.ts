@@ -103,6 +103,12 @@ export const fileLimits = {
   namedPathsMax: 5_000,
   /** The files below one directory or glob whose times are read before a step starts. */
   stampedFilesMax: 10_000,
+  /** The directories of a `cwd` that a retry searches for sources. With more, it repeats the step. */
+  sourceDirectoriesMax: 50_000,
+  /** The sources of single items that a retry tells apart. Any other counts for all items. */
+  itemSourcesMax: 500,
+  /** A larger source is not read, and is assumed to load the scripts of all other steps. */
+  sourceBytesMax: 4 * 1024 * 1024,
   /** The newest half-written paths that each of their 256 records keeps, within `specBytesMax`. */
   unfinishedPathsMax: 400,
 } as const;

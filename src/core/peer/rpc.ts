@@ -2,6 +2,7 @@ import type { AccessToken } from "../access/access-token.ts";
 import type { Keyring } from "../access/keyring.ts";
 import type { ErrorCode, ErrorDetails } from "../errors.ts";
 import type { GpuReport } from "../gpu/view.ts";
+import type { ChangedSource, SourcesQuery } from "../group/source-files.ts";
 import type { Delivery } from "../hook/hook.ts";
 import type { Sheet, SheetId, Span } from "../hours/sheet.ts";
 import type { NodeId, TaskId } from "../ids.ts";
@@ -185,6 +186,8 @@ export type NodeRequest =
       readonly paths: readonly string[];
       readonly trees: readonly string[];
     }
+  /** Responds with `sources`. */
+  | { readonly kind: "sources"; readonly query: SourcesQuery; readonly account?: string }
   /** Responds with `deliveries`. */
   | { readonly kind: "deliveries" }
   /** Cordons or uncordons the node. Responds with `done`. */
@@ -259,6 +262,7 @@ export type RpcResponse =
   | { readonly kind: "evacuation"; readonly progress: EvacuationProgress }
   | ({ readonly kind: "channel-test" } & Omit<ChannelTest, "account">)
   | { readonly kind: "stamps"; readonly stamps?: Stamps }
+  | { readonly kind: "sources"; readonly changed?: readonly ChangedSource[] }
   | { readonly kind: "deliveries"; readonly deliveries: readonly Delivery[] }
   | { readonly kind: "done" }
   /** An error that the caller passes on to its user as if it had occurred locally. */

@@ -13,6 +13,7 @@ import { hasAccount } from "../execution/absent-accounts.ts";
 import { lookAtDirectory } from "../execution/person.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { localHolding } from "../files/holders.ts";
+import { localSourceChanges } from "../groups/retry/source-changes.ts";
 import type { TaskTakeover } from "../groups/task-takeover.ts";
 import type { DeliveryLog } from "../hooks/delivery-log.ts";
 import type { Members } from "../membership/members.ts";
@@ -151,6 +152,7 @@ const liveStateKinds = [
   "account",
   "directory",
   "stamps",
+  "sources",
 ] as const;
 type LiveStateRequest = Extract<NodeRequest, { kind: (typeof liveStateKinds)[number] }>;
 
@@ -177,6 +179,10 @@ async function dispatchLiveState(
       const { directory, paths, trees } = request;
       const stamps = await deps.ports.files.stampFiles(directory, paths, trees);
       return { kind: "stamps", ...(stamps && { stamps }) };
+    }
+    case "sources": {
+      const changed = await localSourceChanges(deps.ports, request, request.query);
+      return { kind: "sources", ...(changed && { changed }) };
     }
     case "deliveries":
       return { kind: "deliveries", deliveries: deps.deliveryLog.list() };

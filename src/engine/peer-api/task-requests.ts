@@ -86,6 +86,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   account: true,
   directory: true,
   stamps: true,
+  sources: true,
   retimable: true,
   wake: true,
   check: true,

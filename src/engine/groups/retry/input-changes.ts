@@ -20,7 +20,7 @@ import { isTemporary } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
 import { readItems } from "../read-items.ts";
 import { filesOfRun, pathsFor } from "../used-files.ts";
-import { createDirectoryChanges, type FileChanges } from "./directory-changes.ts";
+import { createDirectoryChanges, type FileChange, type FileChanges } from "./directory-changes.ts";
 
 interface Rounds {
   readonly last: TaskRecord;
@@ -98,7 +98,9 @@ function ofStep(
     whole.length > 0
       ? whole
       : [...ofMembers(both), ...itemChanges(pair, files), ...nestedChanges(pair, files)];
-  return summary(both, all, inCwd.shared.length === 0 && isPrecaution(deps, pair, whole));
+  const isGuess = all.length > 0 && all.every((one: FileChange) => one.isGuess);
+  const isAside = inCwd.shared.length === 0 && isPrecaution(deps, pair, whole);
+  return summary(both, all, isGuess || isAside);
 }
 
 function ofMembers({ members }: FileChanges): readonly InputChange[] {
@@ -110,7 +112,9 @@ function summary(
   reasons: readonly InputChange[],
   isGuess = false,
 ): InputChanges {
-  const changes = [...new Map(reasons.map((one) => [`${one.kind} ${one.name}`, one])).values()];
+  const changes = [
+    ...new Map(reasons.map(({ kind, name }) => [`${kind} ${name}`, { kind, name }])).values(),
+  ];
   return {
     isChanged: shared.length > 0,
     members: [...new Set(members.map(([index]) => index))].toSorted((a, b) => a - b),
