@@ -1,4 +1,5 @@
 import type { Isolation } from "../membership/isolation.ts";
+import type { UnfinishedPath } from "../output/creates.ts";
 import type { Pool } from "../pool/pool.ts";
 import type { Schedule } from "../schedule/schedule.ts";
 import type { FileReference } from "../spec/file-reference.ts";
@@ -42,14 +43,6 @@ export type Restore = {
   /** Identifies the backup. Unix milliseconds. */
   readonly backupAt: number;
   readonly phase: "loading" | "paused" | "resumed";
-};
-
-/** The path of a `creates` whose last writer did not succeed, and has been deleted. */
-export type UnfinishedPath = {
-  readonly pathHash: string;
-  readonly account?: string;
-  /** Unix milliseconds. */
-  readonly finishedAt: number;
 };
 
 /**

@@ -1,5 +1,4 @@
 import { limits } from "../limits.ts";
-import type { UnfinishedPath } from "../named/values.ts";
 import type { TaskRecord } from "../record/record.ts";
 import { isSensor } from "../spec/spec.ts";
 import type { Environment } from "../task-type/environment.ts";
@@ -64,6 +63,14 @@ export function formerWriter(record: TaskRecord): FormerWriter | undefined {
     isSuccess: ownState(record) === "SUCCESS",
   };
 }
+
+/** The path of a `creates` whose last writer did not succeed, and has been deleted. */
+export type UnfinishedPath = {
+  readonly pathHash: string;
+  readonly account?: string;
+  /** Unix milliseconds. */
+  readonly finishedAt: number;
+};
 
 /** The unfinished paths once the last writer of one path is deleted. Undefined if none is left. */
 export function afterDeleting(

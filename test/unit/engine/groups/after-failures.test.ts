@@ -108,8 +108,8 @@ test("a node that joins later also ignores what a deleted step has left", async 
   const first = await ended(
     await cluster.workflow('steps.make = { command = "make", creates = "/x" }'),
   );
+  await cluster.at((control) => control.remove(first.id, false));
   await age(100);
-  await expect(cluster.find(first)).rejects.toMatchObject({ code: "TASK_UNKNOWN" });
 
   script.make = {};
   await cluster.start("vole");
