@@ -51,7 +51,7 @@ export async function changedSources(
   const changed = sources.filter(({ changedAt }) => changedAt > query.from);
   const ofOthers = new Set(query.ofOthers);
   const ofItems = new Set(query.ofItems);
-  // The file of another step or item counts if a source of this step has its name, as in an import.
+  // The file of another step or item counts if one of this step has its name, as in an import.
   const loaded = new Set(sources.filter(({ path }) => !ofOthers.has(path)));
   const apart = new Set([
     ...sources.filter((file) => !loaded.has(file)),

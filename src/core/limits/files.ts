@@ -103,7 +103,7 @@ export const fileLimits = {
   namedPathsMax: 5_000,
   /** The files below one directory or glob whose times are read before a step starts. */
   stampedFilesMax: 10_000,
-  /** The directories of a `cwd` that a retry searches for sources. With more, it repeats the step. */
+  /** The directories of a `cwd` that a retry searches. With more, it repeats the step. */
   sourceDirectoriesMax: 50_000,
   /** The sources of single items that a retry tells apart. Any other counts for all items. */
   itemSourcesMax: 500,
