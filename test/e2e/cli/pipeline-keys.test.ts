@@ -140,5 +140,5 @@ test("a command that would join an array's files in the wrong order does not sta
   expect(wrong).toMatchObject({ code: 1, out: "" });
   expect(wrong.err).toContain("blanket inputs many");
   for (const line of ["cat inputs/many/*/out | sort -n", "cat $(ls -v inputs/many/*/out)"])
-    expect(await join(line)).toMatchObject({ code: 0, out: "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n" });
+    expect(await gather(line)).toMatchObject({ code: 0, out: "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n" });
 });
