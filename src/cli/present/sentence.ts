@@ -7,14 +7,14 @@ import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { counted, countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
-import { ranFor, shortDuration } from "../../present/times.ts";
+import { age, ranFor, shortDuration } from "../../present/times.ts";
 import { shortId } from "./short-id.ts";
 import { countsText, taskDetail } from "./task-detail.ts";
 
 export function submittedSentence(task: TaskView, created: boolean, now: number): string {
   const id = shortId(task.id);
-  if (!created) return `${id} already exists with this key and ${stateSentence(task, now)}`;
-  return `${id} ${stateSentence(task, now)}`;
+  const earlier = `was submitted with this key ${age(task.createdAt, now)} ago, and `;
+  return `${id} ${created ? "" : earlier}${stateSentence(task, now)}`;
 }
 
 export function taskSentence(task: TaskView, now: number): string {

@@ -2,6 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { assertSendable } from "../../core/peer/record-size.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { Checkpoint } from "../../core/spec/checkpoint.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
@@ -206,7 +207,7 @@ function requireMatch(
   const { key } = submission;
   throw new BlanketError(
     "KEY_REUSED",
-    `the key ${key ?? ""} was already used for task ${id} with different content; use another key.`,
+    `the key ${key ?? ""} was already used for task ${id} on ${rfc3339(existing.createdAt).slice(0, 10)}, with different content; use another key.`,
     { id, key },
   );
 }

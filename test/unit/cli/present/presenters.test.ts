@@ -64,8 +64,8 @@ describe("sentences", () => {
   });
 
   test("a key that made the task before is said", () => {
-    expect(submittedSentence(shownTask(), false, now)).toBe(
-      "0e4f61d2 already exists with this key and is waiting",
+    expect(submittedSentence(shownTask(), false, now)).toEqual(
+      expect.stringMatching(/^0e4f61d2 was submitted with this key \d+\w ago, and is waiting$/),
     );
   });
 
