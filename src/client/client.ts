@@ -5,6 +5,7 @@ import type { LogOrder } from "../core/log/order.ts";
 import type { PackItem } from "../core/pack/item-view.ts";
 import type { Why } from "../core/placement/explanation.ts";
 import type { TaskTypeView } from "../core/task-type/type-view.ts";
+import type { SizesView } from "../core/task/sizes.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import type { WorkerView } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
@@ -108,6 +109,8 @@ export interface Client
   tasks(query: TaskQuery): Promise<readonly TaskView[]>;
   /** Ignores `limit`. */
   countTasks(query: TaskQuery): Promise<number>;
+  /** `limit` shortens only the list of tasks, and not the total. */
+  sizes(query: TaskQuery): Promise<SizesView>;
   /** Lists the tasks in this node's archive, newest last. */
   archivedTasks(query: ArchiveQuery): Promise<readonly TaskView[]>;
   /** Explains, for each node, why the task is not running. */
@@ -267,6 +270,7 @@ function taskRequests(http: Http) {
   return {
     tasks: (query) => api("GET /task/", query),
     countTasks: ({ count: _count, ...query }) => api("GET /task/?count=true", query),
+    sizes: (query) => api("GET /sizes", query, undefined, noTimeout),
     task: (id) => api("GET /task/:id", { id }),
     why: (id) => api("GET /task/:id/why", { id }),
     removeTask: (id, force) =>

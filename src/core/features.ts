@@ -67,6 +67,9 @@ export const sealedFeature = "sealed-environment";
 /** Workflows and schedules with a sealed environment. */
 export const sealedRunsFeature = "sealed-runs";
 
+/** The request for the disk space of tasks. */
+export const sizesFeature = "sizes";
+
 /** The options `tty`, `interactive`, `here` and `ports`. */
 export const streamsFeature = "streams";
 
@@ -170,6 +173,7 @@ export const supportedFeatures: readonly string[] = [
   sameDirectoryFeature,
   untimedFeature,
   "unfinished-paths",
+  sizesFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

@@ -202,6 +202,7 @@ export function createFakeControl(): FakeControl {
       fake.lists.push({ filter, page: { limit: 0, offset: 0, newestFirst: false } });
       return tasks.size;
     },
+    sizes: async () => ({ totalBytes: 0, tasks: [], missingNodes: [] }),
     find: async (idOrPrefix) => found(idOrPrefix),
     async wait(id: TaskId, signal) {
       fake.open += 1;

@@ -3,7 +3,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { psFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag, usage } from "../flags/read-flag.ts";
+import { invalidFlag, refuseFlags, usage } from "../flags/read-flag.ts";
 import { ps, readPsOptions, type PsOptions } from "../ps/ps.ts";
 import { watchPs } from "../ps/watch-ps.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -26,6 +26,7 @@ export class Ps extends Command {
     "blanket ps -q -t render | xargs blanket cancel",
     "blanket ps --group thumbs -s failed",
     "blanket ps --group grid -s success --sort loss -l 1",
+    "blanket ps --sort size -l 10",
     "blanket ps -w -s RUNNING",
     "blanket ps --template '{{.id}} {{.state}}'",
   ];
@@ -54,11 +55,13 @@ export class Ps extends Command {
     if (flags.group !== undefined)
       return listMembers(connect(flags), flags.group, options, flags.watch);
     if (flags.watch) {
+      refuseFlags(flags, ["sort"], "cannot be used with --watch");
       refuseWithoutTerminal();
       return untilQuit((signal) => watchPs(connect(flags), options, ownTerminal(), signal));
     }
     const screen = { ...readScreen(process.env), now: Date.now() };
-    for await (const part of ps(connect(flags), options, screen)) await print(Buffer.from(part));
+    const list = options.sort ? (await import("../ps/by-size.ts")).psBySize : ps;
+    for await (const part of list(connect(flags), options, screen)) await print(Buffer.from(part));
   }
 }
 

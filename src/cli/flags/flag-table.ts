@@ -175,9 +175,9 @@ export const psFlags = {
   },
   sort: {
     kind: "text",
-    value: "RESULT",
+    value: "size|RESULT",
     summary:
-      "With --group, sort all members by this value from $BLANKET_OUTPUT, lowest first. RESULT:desc puts the highest first.",
+      "`size` lists tasks of any age by their disk space on all nodes, largest first. With --group, sort all members by this value from $BLANKET_OUTPUT, lowest first. RESULT:desc puts the highest first.",
   },
   template: {
     kind: "text",

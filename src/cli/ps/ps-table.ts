@@ -1,3 +1,4 @@
+import { bytesText } from "../../core/bytes.ts";
 import { limits } from "../../core/limits.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
@@ -35,7 +36,10 @@ export function renderPsTable(
 }
 
 /** Returns "" if there are no tasks. Scripts rely on the order of the columns in a pipe. */
-export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): string {
+export function renderTaskRows(
+  tasks: readonly (TaskView & { readonly sizeBytes?: number })[],
+  screen: ListScreen,
+): string {
   if (tasks.length === 0) return "";
   const { now, columns, isWide = false } = screen;
   const short = shortIds(tasks.map(({ id }) => id));
@@ -49,12 +53,19 @@ export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): 
     fit(task.node ?? "-", isFitted ? nodeColumnsMax : Infinity),
     age(task.createdAt, now),
     ranFor(task, now),
+    ...(task.sizeBytes === undefined ? [] : [sizeCell(task.sizeBytes, isFitted)]),
     task.foldedRuns ? `and ${counted(task.foldedRuns, "earlier run")}` : taskDetail(task, now),
     ...(isFitted ? [] : [rowName(task)]),
   ]);
-  const middle = [...owner("OWNER"), "STATE", "NODE", "AGE", "RAN", ""];
+  const size = tasks[0]?.sizeBytes === undefined ? [] : ["SIZE"];
+  const middle = [...owner("OWNER"), "STATE", "NODE", "AGE", "RAN", ...size, ""];
   if (!isFitted) return renderRows([["ID", "TYPE", ...middle, "NAME"], ...rows], screen);
   return renderRows(fitNames([["ID", "NAME", ...middle], ...rows], columns), screen);
+}
+
+/** Scripts split piped rows at spaces. */
+function sizeCell(bytes: number, isFitted: boolean): string {
+  return isFitted ? bytesText(bytes) : String(bytes);
 }
 
 export function rowName(task: TaskView): string {

@@ -9,7 +9,7 @@ import { escaped, escapedKeepingColour } from "../../present/escape.ts";
 import { readFilter, type Filter } from "../flags/filter.ts";
 import type { GivenFlags, psFlags } from "../flags/flag-table.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
-import { invalidFlag, usage } from "../flags/read-flag.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
 import type { Screen } from "../present/table.ts";
 import { renderTemplate } from "../present/template.ts";
 import { renderPsTable } from "./ps-table.ts";
@@ -21,7 +21,7 @@ export interface ResultOrder {
 }
 
 export interface PsOptions {
-  /** Only for the members of a group. */
+  /** A result of the members of a group, or else the size. */
   readonly sort?: ResultOrder;
   readonly filter: Filter;
   /** Include tasks that ended more than an hour ago. */
@@ -60,7 +60,10 @@ export function readPsOptions(given: GivenFlags<typeof psFlags>): PsOptions {
 
 function readSort({ sort, group }: GivenFlags<typeof psFlags>): Pick<PsOptions, "sort"> {
   if (sort === undefined) return {};
-  if (group === undefined) throw usage("--sort requires --group.");
+  if (group === undefined) {
+    if (/^size(?::desc)?$/.test(sort)) return { sort: { name: "size", isDescending: true } };
+    throw invalidFlag("--sort", sort, "pass size, or add --group to sort its members by a result");
+  }
   const [, name, direction] = /^(\w+)(?::(asc|desc))?$/.exec(sort) ?? [];
   if (name === undefined)
     throw invalidFlag("--sort", sort, "name one result, as in loss or accuracy:desc");

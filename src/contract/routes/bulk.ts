@@ -17,6 +17,14 @@ const time = Type.Optional(
   Type.Union([Type.String(), Type.Number()], { description: "RFC 3339 or unix seconds." }),
 );
 
+const totals = {
+  totalBytes: Type.Integer({ description: "The disk space of all matching tasks, on all nodes." }),
+  missingNodes: Type.Array(Type.String(), {
+    description: "The nodes whose files are not counted, because they did not answer.",
+    examples: [[]],
+  }),
+};
+
 /** The body of `POST /task/bulk`. `filter` has the same fields as the query of `GET /task/`. */
 const BulkBody = Type.Object(
   {
@@ -85,6 +93,9 @@ export const changeTasks = {
           description: "How many of them belong to other owners. Absent if none do.",
         }),
       ),
+      frees: Type.Optional(
+        Type.Object(totals, { description: "For a dry run of `remove`: the space that it frees." }),
+      ),
       done: Type.Integer({ description: "The number of tasks changed." }),
       skipped: Type.Optional(
         Type.Integer({
@@ -140,6 +151,36 @@ export const listFailures = {
         ),
       },
       { title: "Failures" },
+    ),
+  },
+  errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS"],
+} as const satisfies Route;
+
+export const listSizes = {
+  method: "GET",
+  path: "/sizes",
+  scope: "read",
+  isForRestricted: true,
+  summary: "Measure the disk space of the tasks that match a filter.",
+  query: Type.Object(
+    {
+      ...filters,
+      limit: Type.Optional(
+        Type.Integer({ minimum: 0, description: "List only this many tasks. Default: all." }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
+  answers: {
+    200: Type.Object(
+      {
+        ...totals,
+        tasks: Type.Array(
+          Type.Object({ id: Type.String({ examples: [exampleId] }), sizeBytes: Type.Integer() }),
+          { description: "Largest first. A group includes its members." },
+        ),
+      },
+      { title: "Sizes" },
     ),
   },
   errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS"],

@@ -140,6 +140,8 @@ export type NodeRequest =
     }
   /** Measures the running tasks among these. Responds with `usage`. */
   | { readonly kind: "usage"; readonly ids: readonly TaskId[] }
+  /** Measures the disk space of these tasks. Needs `sizes`. */
+  | { readonly kind: "sizes"; readonly ids: readonly TaskId[] }
   /** Reads the node's cards. */
   | { readonly kind: "gpus" }
   /** Lists the open commands, in one task or in all. */
@@ -231,6 +233,8 @@ export type RpcResponse =
       readonly runs: readonly RunUsage[];
       readonly gpus?: readonly TaskGpuView[];
     }
+  /** In bytes, in the order of the request. */
+  | { readonly kind: "sizes"; readonly sizes: readonly number[] }
   | { readonly kind: "gpus"; readonly report: GpuReport }
   | { readonly kind: "commands"; readonly commands: readonly OpenCommand[] }
   | { readonly kind: "spec"; readonly spec: TaskSpec }

@@ -51,6 +51,7 @@ import {
 import { isUnattendedTask } from "../replica/root-task.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import { type ManualRunDeps, retryInTurn } from "../schedules/manual-run.ts";
+import { gatherSizes } from "../stats/sizes.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { retriedUnderTimeoutMax } from "../submission/timeout-max.ts";
@@ -95,7 +96,7 @@ interface TaskApiDeps
 }
 
 export function createTaskApi(deps: TaskApiDeps): TaskControl {
-  const { presenter, taskActions, editor, listing } = deps;
+  const { presenter, taskActions, editor } = deps;
 
   /** Runs an action that changes a task. It is rejected while the store is unavailable. */
   async function change(idOrPrefix: string, act: (id: TaskId) => Promise<TaskRecord>) {
@@ -104,15 +105,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
   }
 
   return {
-    async list(filter, page) {
-      assertLoaded(deps);
-      return list(deps, filter, page);
-    },
-    async count(filter) {
-      assertLoaded(deps);
-      const { folds: _folds, ...selection } = await resolved(deps, filter);
-      return listing.count(selection);
-    },
+    ...queries(deps),
     find: async (idOrPrefix) => showWithFile(deps, await deps.lookup.record(idOrPrefix)),
     async why(idOrPrefix) {
       const record = await deps.lookup.record(idOrPrefix);
@@ -162,6 +155,22 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       const parts = { ...(text !== undefined && { text }), ...(files && { files }) };
       return presenter.show(await deps.checkpoints.save(record, parts, attempt));
     },
+  };
+}
+
+function queries(deps: TaskApiDeps): Pick<TaskControl, "list" | "count" | "sizes"> {
+  async function selected(filter: TaskFilter): Promise<TaskFilter> {
+    assertLoaded(deps);
+    const { folds: _folds, ...selection } = await resolved(deps, filter);
+    return selection;
+  }
+  return {
+    async list(filter, page) {
+      assertLoaded(deps);
+      return list(deps, filter, page);
+    },
+    count: async (filter) => deps.listing.count(await selected(filter)),
+    sizes: async (filter) => gatherSizes(deps, await deps.listing.ids(await selected(filter))),
   };
 }
 

@@ -23,6 +23,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { type GpusDeps, reportGpus } from "../stats/gpus.ts";
+import { localSizes, type LocalSizesDeps } from "../stats/sizes.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
 import { localUsage } from "../stats/usage.ts";
 import type { OpenCommands } from "../streams/open-commands.ts";
@@ -31,7 +32,7 @@ import { assertRetimable, type RetimeDeps } from "../tasks/amend.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { LocalStatus } from "./local-status.ts";
 
-interface NodeRequestsDeps extends GpusDeps, ProgressDeps, SendDeps, RetimeDeps {
+interface NodeRequestsDeps extends GpusDeps, LocalSizesDeps, ProgressDeps, SendDeps, RetimeDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -146,6 +147,7 @@ function typeResponse({ ports, options }: NodeRequestsDeps, name: string): RpcRe
 /** These ask for what only this node knows. */
 const liveStateKinds = [
   "usage",
+  "sizes",
   "gpus",
   "commands",
   "deliveries",
@@ -167,6 +169,8 @@ async function dispatchLiveState(
   switch (request.kind) {
     case "usage":
       return localUsage(deps, request.ids);
+    case "sizes":
+      return { kind: "sizes", sizes: await localSizes(deps, request.ids) };
     case "gpus":
       return { kind: "gpus", report: await reportGpus(deps) };
     case "commands":

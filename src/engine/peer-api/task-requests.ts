@@ -92,6 +92,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   check: true,
   type: true,
   usage: true,
+  sizes: true,
   gpus: true,
   commands: true,
   workers: true,

@@ -20,6 +20,8 @@ export interface Listing {
   /** Returns the records in page order. */
   page(filter: TaskFilter, page: TaskPage): Promise<readonly TaskRecord[]>;
   count(filter: TaskFilter): Promise<number>;
+  /** Newest first. */
+  ids(filter: TaskFilter): Promise<readonly TaskId[]>;
   /** The successful runs of a schedule that match, newest first. It ignores `search`. */
   successes(schedule: string, filter: TaskFilter): readonly TaskId[];
 }
@@ -38,8 +40,11 @@ export function createListing(deps: ListingDeps): Listing {
   return {
     page: (filter, page) => pageOf(deps, filter, page),
     async count(filter) {
-      return filter.search === undefined ? countRows(deps, filter) : countMatches(deps, filter);
+      return filter.search === undefined
+        ? countRows(deps, filter)
+        : (await idsOf(deps, filter)).length;
     },
+    ids: (filter) => idsOf(deps, filter),
     successes: (schedule, filter) =>
       deps.replica.rows
         .bySchedule(schedule)
@@ -103,11 +108,16 @@ async function search(
   return found.slice(page.offset, end);
 }
 
-async function countMatches(deps: ListingDeps, filter: TaskFilter): Promise<number> {
-  let count = 0;
-  for await (const { length } of searchChunks(deps, filter, { newestFirst: false }))
-    count += length;
-  return count;
+async function idsOf(deps: ListingDeps, filter: TaskFilter): Promise<readonly TaskId[]> {
+  const start = { newestFirst: true };
+  if (filter.search === undefined) {
+    const rows = matchingRows(deps, filter, rowsFor(deps.replica, filter, start));
+    return Array.from(rows, ({ id }) => id);
+  }
+  const ids: TaskId[] = [];
+  for await (const records of searchChunks(deps, filter, start))
+    ids.push(...records.map(({ id }) => id));
+  return ids;
 }
 
 /** The records that contain the search string, with at most one chunk in memory. */

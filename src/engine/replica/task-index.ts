@@ -50,6 +50,8 @@ export interface TaskIndex {
   buckets(): readonly Bucket[];
   /** Hashes of all uploads that indexed tasks refer to. */
   blobs(): ReadonlySet<string>;
+  /** How often indexed tasks refer to the blob. */
+  referencesTo(sha256: string): number;
   /** Those of `blobs` that are file lists. */
   fileLists(): ReadonlySet<string>;
   /**
@@ -130,6 +132,7 @@ export function createTaskIndex(): TaskIndex {
     submittedFrom: (id) => state.submitted.get(id),
     buckets: () => [...state.buckets.keys()],
     blobs: () => new Set(state.blobs.keys()),
+    referencesTo: (sha256) => state.blobs.get(sha256) ?? 0,
     fileLists: () => new Set(state.fileLists.keys()),
     referringTo: (sha256) => referringTo(state, sha256),
     leaving: (now) => leaving(state, now),

@@ -9,7 +9,16 @@ import type { TaskControl } from "./tasks.ts";
 export type ActorControl = Pick<SubmitControl, "submit" | "previewSubmission"> &
   Pick<
     TaskControl,
-    "list" | "count" | "cancel" | "teardown" | "remove" | "edit" | "pause" | "resume" | "retry"
+    | "list"
+    | "count"
+    | "sizes"
+    | "cancel"
+    | "teardown"
+    | "remove"
+    | "edit"
+    | "pause"
+    | "resume"
+    | "retry"
   > &
   Pick<ExportControl, "archived"> &
   Pick<ApplyControl, "applyType"> &

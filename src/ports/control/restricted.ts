@@ -15,7 +15,10 @@ export type RestrictedControl = Pick<
   SubmitControl,
   "submit" | "previewSubmission" | "upload" | "receivedBytes" | "findUploads" | "copyUploads"
 > &
-  Pick<TaskControl, "list" | "count" | "find" | "why" | "steps" | "members" | "edit" | "retry"> &
+  Pick<
+    TaskControl,
+    "list" | "count" | "sizes" | "find" | "why" | "steps" | "members" | "edit" | "retry"
+  > &
   Pick<ExportControl, "archived"> &
   Pick<EventControl, "events"> &
   Pick<TypeControl, "types" | "type"> &

@@ -11,6 +11,7 @@ import type { Why } from "../../core/placement/explanation.ts";
 import type { Revisions } from "../../core/register/revision.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
+import type { SizesView } from "../../core/task/sizes.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { ResultNode } from "../files.ts";
 
@@ -21,6 +22,7 @@ import type { ResultNode } from "../files.ts";
 export interface TaskControl {
   list(filter: TaskFilter, page: TaskPage): Promise<readonly TaskView[]>;
   count(filter: TaskFilter): Promise<number>;
+  sizes(filter: TaskFilter): Promise<SizesView>;
   /** @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED */
   find(idOrPrefix: string): Promise<TaskView>;
   /** Resolves with the task once it reaches a final state or `signal` aborts. */

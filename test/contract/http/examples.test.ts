@@ -28,6 +28,7 @@ const refusedHere: Readonly<Record<string, number>> = {
   "POST /task/": 504,
   "GET /task/": 404,
   "GET /failures": 404,
+  "GET /sizes": 404,
   // No task here is a workflow run, so the example of `step` is refused.
   "GET /task/{id}/members": 400,
   // These requests are not upgrades. test/e2e/streams opens the WebSockets.

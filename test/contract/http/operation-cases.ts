@@ -90,6 +90,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/bulk", "FIELD_INVALID", { action: "stop", filter: {} }],
     boundary: ["/task/bulk", "FIELD_INVALID", { action: "pause", filter: { limit: 10_001 } }],
   },
+  "GET /sizes": {
+    right: ["/sizes?types=bash_task", 200],
+    wrong: ["/sizes?limit=-1", "QUERY_INVALID"],
+    boundary: ["/sizes?limit=0", 200],
+  },
   "GET /failures": {
     right: ["/failures?types=bash_task", 200],
     wrong: ["/failures?limit=10", "QUERY_INVALID"],

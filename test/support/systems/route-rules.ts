@@ -29,6 +29,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /task/:id/why": { ...filtered, on: "running" },
   "GET /task/archived": all,
   "GET /failures": filtered,
+  "GET /sizes": all,
   "GET /events": filtered,
   "GET /pool/": filtered,
   "GET /pool/:name": filtered,

@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import type { AnswerOf, PartOf } from "../../../contract/rest/route.ts";
 import { mapInPages, parseTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
-import { changeTasks, listFailures } from "../../../contract/routes/bulk.ts";
+import { changeTasks, listFailures, listSizes } from "../../../contract/routes/bulk.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
@@ -48,7 +48,8 @@ export function serveBulk(
     const matched = await control.count(filter);
     const others = matched - (await control.count({ ...filter, mine: true }));
     const counts = { matched, ...(skipped > 0 && { skipped }), ...(others > 0 && { others }) };
-    if (dryRun) return { ...counts, done: 0, failures: [] };
+    if (dryRun)
+      return { ...counts, ...(await freedBy(action, control, filter)), done: 0, failures: [] };
     const tasks = await mapTasks(control, filter, page, ({ id, state, after }) => ({
       id,
       state,
@@ -80,6 +81,17 @@ export function serveBulk(
     const total = failed.length < page.limit ? failed.length : await control.count(filter);
     return { total, groups: groupFailures(failed) };
   });
+  serve(app, listSizes, async (request) => {
+    const { limit, ...query } = request.query;
+    const sizes = await controlFor(request, deps.control).sizes(parseTaskQuery(query).filter);
+    return { ...sizes, tasks: sizes.tasks.slice(0, limit) };
+  });
+}
+
+async function freedBy(action: BulkAction, control: TaskControl, filter: TaskFilter) {
+  if (action !== "remove") return {};
+  const { totalBytes, missingNodes } = await control.sizes(filter);
+  return { frees: { totalBytes, missingNodes } };
 }
 
 type Change = (

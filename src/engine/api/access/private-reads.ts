@@ -40,6 +40,7 @@ export function privateReads(
   return {
     list: async (filter, page) => (await api.list(await filterOf(filter), page)).map(task),
     count: async (filter) => api.count(await filterOf(filter)),
+    sizes: async (filter) => api.sizes(onlyOwn(actor, await filterOf(filter))),
     archived: async (filter, ...rest) =>
       (await api.archived(withoutGuesses(actor, filter), ...rest)).map(task),
     find: async (reference) => task(await api.find(await idOf(reference))),
@@ -98,7 +99,11 @@ function privatePools(
 function withoutGuesses(actor: Actor, filter: TaskFilter): TaskFilter {
   const readsPrivate =
     (filter.search ?? filter.step) !== undefined || (filter.labels ?? []).length > 0;
-  return readsPrivate && !isAdmin(actor) ? { ...filter, accounts: [actor.account] } : filter;
+  return readsPrivate ? onlyOwn(actor, filter) : filter;
+}
+
+function onlyOwn(actor: Actor, filter: TaskFilter): TaskFilter {
+  return isAdmin(actor) ? filter : { ...filter, accounts: [actor.account] };
 }
 
 async function* withPrivateEvents(

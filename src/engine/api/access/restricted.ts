@@ -80,6 +80,7 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
   return {
     list: async (filter, page) => api.list(await visible(filter), page),
     count: async (filter) => api.count(await visible(filter)),
+    sizes: async (filter) => api.sizes(await visible(filter)),
     archived: (filter, page, signal) => api.archived(narrowed(filter), page, signal),
     find: async (idOrPrefix) => api.find((await deps.lookup.record(idOrPrefix, types)).id),
     async why(idOrPrefix) {

@@ -1,6 +1,7 @@
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 
+import { freesText } from "../../../present/sizes.ts";
 import { api, messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { caller } from "../../app/caller.ts";
@@ -64,12 +65,13 @@ export async function changeTasks(
 ): Promise<string | undefined> {
   const { label, past } = words[verb];
   const { body, unfit } = planOf(verb, filter);
-  const { matched, others } = body ? await send({ ...body, dryRun: true }) : { matched: 0 };
+  const { matched, others, frees } = body ? await send({ ...body, dryRun: true }) : { matched: 0 };
   if (body === undefined || matched === 0) throw new Error(`Nothing to ${verb}: ${unfit}.`);
   const leftOut = selected > matched ? ` ${tasksText(selected - matched)} left out: ${unfit}.` : "";
+  const space = frees ? ` It ${freesText(frees)}.` : "";
   const isConfirmed = await ask({
     title: `${label} ${tasksText(matched)}?`,
-    text: othersText(others) + consequences[verb] + leftOut,
+    text: othersText(others) + consequences[verb] + space + leftOut,
     verb: `${label} ${tasksText(matched)}`,
     isDangerous: verb !== "retry",
   });
