@@ -13,7 +13,7 @@ import { taskSentence } from "../present/sentence.ts";
 import { confirm, say } from "../terminal/terminal.ts";
 import { forEachId, taskChangesAtOnce } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
-import { onlyUnfinished, readAllFilter, resolveBatches, taskCount } from "./task-ids.ts";
+import { chosenOfName, readAllFilter, resolveBatches, taskCount } from "./task-ids.ts";
 
 export const changeFlags = {
   ...filterFlags,
@@ -43,6 +43,8 @@ export interface TaskChange<Task extends TaskView> {
   readonly states: readonly TaskState[];
   /** Whether `all` then also selects the tasks that wait for `restore --resume`. */
   readonly withRestored?: boolean;
+  /** Whether `all` leaves out old tasks, unless the filter has a time. */
+  readonly isRecentOnly?: boolean;
   /** Whether `all` leaves out tasks that were already retried. */
   readonly skipsRetried?: boolean;
   /** Whether a task must wait for the change of the tasks that it depends on. */
@@ -68,6 +70,7 @@ export async function changeTasks<Task extends TaskView>(
     withRestored,
     skipsRetried,
     isOrdered,
+    isRecentOnly,
     risk,
     preview,
     change,
@@ -79,7 +82,7 @@ export async function changeTasks<Task extends TaskView>(
   const client = connect(flags);
   const yes = flags.yes === true;
   const all = { verb, states, withRestored, skipsRetried, filter, yes: yes || risk !== undefined };
-  const batches = await resolveBatches(client, words, { ...all, isOrdered });
+  const batches = await resolveBatches(client, words, { ...all, isOrdered, isRecentOnly });
   const ids = batches.flat();
   if (preview) for (const id of ids) await preview(client, id);
   if (risk !== undefined && !yes && ids.length > 0) {
@@ -90,7 +93,7 @@ export async function changeTasks<Task extends TaskView>(
     const task = await change(client, id).catch((error: unknown) => {
       // `retry` may well mean a task that has ended.
       if (risk !== undefined || states.some(isFinal)) throw error;
-      return change(client, onlyUnfinished(error));
+      return change(client, chosenOfName(error));
     });
     changed.push(task);
     if (isSilent) return "";

@@ -4,7 +4,7 @@ import { pagesOf } from "../../client/follow/task-pages.ts";
 import type { TaskQuery } from "../../client/task-query.ts";
 import { namesOf } from "../../core/access/owner.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import { isTaskIdPrefix } from "../../core/ids.ts";
+import { isTaskIdPrefix, shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { isNodeSubmitter } from "../../core/record/kind.ts";
 import { notTheirs } from "../../core/rights/privacy.ts";
@@ -13,6 +13,7 @@ import { causeOf } from "../../core/task/cause-of.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countsByOwner, skippedPrivateText } from "../../present/owners.ts";
+import { freesText } from "../../present/sizes.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -33,7 +34,10 @@ export const idArgument = wordArgument({
   description: "Task id, or a unique prefix, name or key. `last` is your newest task.",
 });
 
-/** Only a command that reads takes another owner's task for `last`. The default is `change`. */
+/**
+ * Only a command that reads takes the newest of several tasks with one name, or another owner's
+ * task for `last`. The default is `change`.
+ */
 export type Use = "read" | "change";
 
 /** Defines what `all` selects for a command. */
@@ -51,6 +55,10 @@ export interface AllOf {
   readonly skipsRetried?: boolean | undefined;
   /** A task is changed only after the earlier tasks that it may depend on. */
   readonly isOrdered?: boolean | undefined;
+  /** Without a time in the filter, leave out the tasks that ended longer ago than a week. */
+  readonly isRecentOnly?: boolean | undefined;
+  /** Say how much space the tasks take, before the confirmation prompt. */
+  readonly freesSpace?: boolean;
   /** Skip the confirmation prompt. */
   readonly yes: boolean;
 }
@@ -105,6 +113,7 @@ interface Selected {
   readonly id: string;
   readonly state?: TaskState;
   readonly owner?: string;
+  readonly createdAt?: string;
   readonly after?: TaskView["after"];
 }
 
@@ -118,23 +127,37 @@ async function select(
     if (word === "-") lists.push((await stdinIds(client, all?.filter ?? {})).map((id) => ({ id })));
     else if (word === "last") lists.push([{ id: await lastId(client, all?.use) }]);
     else if (word === "all") lists.push(await allTasks(client, all));
-    else lists.push([{ id: word }]);
+    else lists.push([{ id: all?.use === "read" ? await newestIfShared(client, word) : word }]);
   }
   return [...new Map(lists.flat().map((task) => [task.id, task])).values()];
+}
+
+/** Leaves any other error to the command, which reports it for each of its words. */
+async function newestIfShared(client: Client, word: string): Promise<string> {
+  if (word === "" || (word.length >= shortIdDigits && looksLikeId(word))) return word;
+  return client.task(word).then(
+    () => word,
+    (error: unknown) => (hasCode(error, "ID_AMBIGUOUS") ? chosenOfName(error, "read") : word),
+  );
 }
 
 /** Resolves a name at once, because another task may take the same name while the command runs. */
 export async function resolveId(client: Client, word: string, use?: Use): Promise<string> {
   if (word === "last") return lastId(client, use);
   if (word === "" || looksLikeId(word)) return word;
-  return client.task(word).then(({ id }) => id, onlyUnfinished);
+  return client.task(word).then(
+    ({ id }) => id,
+    (error: unknown) => chosenOfName(error, use),
+  );
 }
 
-/** For `catch`: the id of the only unfinished task among several of one name. */
-export function onlyUnfinished(error: unknown): string {
-  const id = hasCode(error, "ID_AMBIGUOUS") && error.details["unfinished"];
+/** For `catch`: the task that a name of several means, which for a change must be unfinished. */
+export function chosenOfName(error: unknown, use: Use = "change"): string {
+  const isRead = use === "read";
+  const id = hasCode(error, "ID_AMBIGUOUS") && error.details[isRead ? "newest" : "unfinished"];
   if (typeof id !== "string") throw error;
-  say(`several tasks have that name; using the only unfinished one, ${shortId(id)}`);
+  const which = isRead ? "the newest" : "the only unfinished one";
+  say(`several tasks have that name; using ${which}, ${shortId(id)}`);
   return id;
 }
 
@@ -216,24 +239,51 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
   if (all === undefined) {
     throw new BlanketError("COMMAND_INVALID", "`all` cannot be used here; pass an id.");
   }
-  const { limit, states = all.states, ...query } = all.filter;
+  const { limit, states = all.states, ...given } = all.filter;
+  const query = all.isRecentOnly ? await recentOnly(client, all, given) : given;
   const found: Selected[] = [];
   let retried = 0;
   for await (const task of withoutPrivate(candidates(client, all, query))) {
-    const { id, state, owner, after } = task;
+    const { id, state, owner, after, createdAt } = task;
     if (all.skipsRetried === true && task.retriedBy) retried += 1;
-    else if (found.push({ id, state, owner, after }) === limit) break;
+    else if (found.push({ id, state, owner, after, createdAt }) === limit) break;
   }
   if (retried > 0) {
     say(`skipped ${taskCount(retried)} already retried; to retry one again, pass its id`);
   }
-  // These filters take free text, so an empty result may be a typo.
-  const text = query.name ?? query.schedule ?? query.label ?? query.search ?? query.owner;
-  if (found.length + retried === 0 && text !== undefined) {
-    say(`no task matches the filter${states ? ` in the states ${states.join(", ")}` : ""}`);
-  }
+  if (found.length + retried === 0) sayNoMatch({ ...query, states });
+  if (all.freesSpace) await sayFreedSpace(client, { ...query, states }, found);
   await confirmAll(client, all, found);
   return found.toReversed();
+}
+
+/** These filters take free text, so an empty result may be a typo. */
+function sayNoMatch({ name, schedule, label, search, owner, states }: TaskQuery): void {
+  if ((name ?? schedule ?? label ?? search ?? owner) === undefined) return;
+  say(`no task matches the filter${states ? ` in the states ${states.join(", ")}` : ""}`);
+}
+
+/** `found` are the newest tasks that match `query`. */
+async function sayFreedSpace(client: Client, query: TaskQuery, found: readonly Selected[]) {
+  const createdAfter = found.at(-1)?.createdAt;
+  if (createdAfter === undefined) return;
+  const sizes = await client
+    .sizes({ ...query, createdAfter, limit: 0 })
+    .catch(undefinedIf("ROUTE_UNKNOWN"));
+  if (sizes) say(`removing ${taskCount(found.length)} ${freesText(sizes)}`);
+}
+
+const recentDays = 7;
+
+/** Tasks stay until they are removed, and a command must not reach back for years by accident. */
+async function recentOnly(client: Client, all: AllOf, query: TaskQuery): Promise<TaskQuery> {
+  if ((query.since ?? query.until) !== undefined) return query;
+  const since = String(Math.floor(Date.now() / 1_000) - recentDays * 24 * 3_600);
+  const states = all.filter.states ?? all.states;
+  const older = await client.countTasks({ ...query, states, until: since, retried: false });
+  if (older > 0)
+    say(`skipped ${taskCount(older)} older than ${recentDays} days; --since includes more`);
+  return { ...query, since };
 }
 
 /** Leaves out the tasks that the caller can neither read nor change, and says how many. */

@@ -53,7 +53,7 @@ const retryFlags = {
 export class Retry extends Command {
   static override summary = "Run ended tasks again, optionally with changes.";
   static override description = [
-    "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task that has not been retried yet; with --force, it selects every HELD task instead.",
+    "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task of the last 7 days, or of --since and --until, that has not been retried yet; with --force, it selects every HELD task instead.",
     "A group keeps its id. An array reruns only the members that did not succeed, unless a variable or a file that they use has changed, also in their --cwd. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr.",
     "A task from `submit ./flow.toml` keeps the file as it was sent. To use your edits to it or to its included files, pass -f flow.toml, or put the file after the id. Each edited upload needs its own -f too.",
     "--from takes the paths that `logs` prints, such as build, align/7, sub/step or an index of an array. align/failed names the members that failed under allow_failure.",
@@ -146,6 +146,7 @@ async function retryAll(
     verb: "Retry",
     states: flags.force ? ["HELD"] : actionStates.retry,
     skipsRetried: true,
+    isRecentOnly: !flags.force,
     // A copy waits for the copies of its dependencies, so those must exist first.
     isOrdered: true,
     risk: flags.force

@@ -35,6 +35,7 @@ export class Rm extends Command {
   static override examples = [
     "blanket rm 0e4f",
     "blanket ps -q -a -s ERROR | blanket rm -",
+    "blanket rm all --until 90d",
     "blanket rm all -t render -y",
     "blanket rm schedule backup",
     "blanket rm type backup",
@@ -104,6 +105,7 @@ async function taskRemoval(
     verb: "Remove",
     filter: readAllFilter(words, flags),
     yes: flags.yes === true,
+    freesSpace: true,
   };
   return {
     batches: await resolveBatches(client, words, all),

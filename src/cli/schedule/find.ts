@@ -3,7 +3,7 @@ import { hasCode } from "../../client/failures.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { isTaskId, isTaskIdPrefix } from "../../core/ids.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
-import { onlyUnfinished, resolveId, type Use } from "../actions/task-ids.ts";
+import { chosenOfName, resolveId, type Use } from "../actions/task-ids.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
@@ -13,7 +13,7 @@ import { lastRunOf } from "./describe.ts";
 export const runArgument = wordArgument({
   required: true,
   description:
-    "Task id, or a unique prefix, name or key. `last` is your newest task, and a schedule's name is its newest run.",
+    "Task id, or a unique prefix, name or key. A name means your newest task with that name, or a schedule's newest run. `last` is your newest task.",
 });
 
 /** A very long word matches no route, and a restricted token cannot read schedules. */
@@ -51,7 +51,7 @@ export async function findTaskOrSchedule(
     // A node with a full disk cannot show an ended task, but may still have its files.
     if (code === "STORE_UNAVAILABLE" && isTaskIdPrefix(word.toLowerCase())) return word;
     const found = code === "TASK_UNKNOWN" || code === "ID_AMBIGUOUS" ? await schedule() : undefined;
-    return found ?? onlyUnfinished(error);
+    return found ?? chosenOfName(error, use);
   }
 }
 

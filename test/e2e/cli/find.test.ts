@@ -131,3 +131,13 @@ test("a name means its only unfinished task, except to `rm`", async () => {
     err: expect.stringContaining(short(id)),
   });
 });
+
+test("a name means the newest of its ended tasks, but only to commands that read", async () => {
+  await cancel(await submit({ name: "often" }));
+  const id = await submit({ name: "often" });
+  await cancel(id);
+  for (const words of [["show"], ["why"], ["logs"], ["wait"]])
+    expect((await cli.blanket(...words, "often")).err).toContain(`the newest, ${short(id)}`);
+  for (const command of ["rm", "retry"])
+    expect(await cli.blanket(command, "often")).toMatchObject({ code: 2 });
+});

@@ -45,6 +45,24 @@ it("`pause all` has the restored tasks, unless states are given", async () => {
   expect(await select({ states: ["WAITING"] })).toEqual([taskIdAt(1)]);
 });
 
+it("`retry all` leaves out old tasks, unless it is given a time", async () => {
+  const dayMs = 24 * 3_600_000;
+  const ages = new Map([
+    [taskIdAt(2), 6 * dayMs],
+    [taskIdAt(1), 8 * dayMs],
+  ]);
+  const client = {
+    tasks: async ({ since = "0" }) =>
+      [...ages].flatMap(([id, ms]) => (Date.now() - ms >= since * 1_000 ? shownTask({ id }) : [])),
+    countTasks: async () => 0,
+    whoami: async () => ({ name: "local", owner: "root" }),
+  };
+  const all = { verb: "Retry", isRecentOnly: true, yes: true };
+  const select = (filter) => resolveIds(client, ["all"], { ...all, filter });
+  expect(await select({})).toEqual([taskIdAt(2)]);
+  expect(await select({ since: "1" })).toEqual([taskIdAt(1), taskIdAt(2)]);
+});
+
 it("a retry reaches a task only after those that it may depend on", async () => {
   const [a, b, c] = [taskIdAt(1), taskIdAt(2), taskIdAt(3)];
   const after = [{ id: a, on: "success", name: "a", ended: false }] as const;

@@ -1,0 +1,44 @@
+/**
+ * Goal: users see what their old tasks cost, and no command reaches them by accident.
+ * Method: the real CLI against one real node.
+ *
+ * @module-tag smoke
+ */
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { createCli } from "../../support/cli.ts";
+import { startTestNode } from "../../support/node.ts";
+
+let node;
+let cli;
+
+beforeAll(async () => {
+  node = await startTestNode();
+  cli = createCli(node.url);
+});
+
+afterAll(() => node.dispose());
+
+const write = (megabytes) => `head -c ${megabytes}000000 /dev/urandom > f`;
+const run = (name, ...words) => cli.blanket("run", "--wait", "--name", name, ...words);
+
+test("ps sorts by size, and rm says what it frees", async () => {
+  await run("middle", "--output", "f", "--", write(2));
+  await run("large", "--array", "1-3", "--", write(2));
+  await run("small", "--", write(1));
+  const tasks = JSON.parse(await cli.output("ps", "--sort", "size", "--json"));
+  expect(tasks.map(({ name, sizeBytes }) => [name, Math.floor(sizeBytes / 1e6)])).toEqual([
+    ["large", 6],
+    // Its output is also stored for dependents.
+    ["middle", 4],
+    ["small", 1],
+  ]);
+  expect(await cli.output("ps", "--sort", "size", "-l", "1")).toMatch(
+    / SIZE .*\n.* large \(3\)\n6\.\d MB of 11\.\d MB in 1 task\n$/,
+  );
+  const dryRun = { action: "remove", filter: { name: "large" }, dryRun: true };
+  const { frees } = await (await node.request("POST", "/task/bulk", dryRun)).json();
+  expect(frees).toEqual({ totalBytes: tasks[0].sizeBytes, missingNodes: [] });
+  const { err } = await cli.blanket("rm", "all", "-y", "-l", "2");
+  expect(err).toMatch(/removing 2 tasks frees 7\.\d MB/);
+});
