@@ -209,10 +209,11 @@ export function factsOf({ pid, startedAt, end, voided }: Run): RunFacts {
 
 /** The outcome. Call this only when all of the run's processes are gone. */
 export function endOf(run: Run, at: number, loss: Loss | undefined): RunEnd {
-  const how = causeOf(run, loss);
-  const breaches = breachesOf(run, how.cause);
+  const jobs = abandonedJobs(run);
+  const how = causeOf(run, loss, jobs);
+  const breaches = breachesOf(run, how.cause, jobs);
   const breach = breaches[0] && { breach: breaches[0].cause };
-  const reasons = [...breaches.map(({ text }) => text), ...reasonsOf(run, how.cause, loss)];
+  const reasons = [...breaches.map(({ text }) => text), ...reasonsOf(run, how.cause, loss, jobs)];
   const reason = reasons.length === 0 ? {} : { reason: reasons.join(" ") };
   // An inherited run that was never sampled has no figures, and a client's are not the work's.
   const isMeasured = !run.control && (run.isChild || run.meter.sampledAtMs !== undefined);
@@ -222,7 +223,11 @@ export function endOf(run: Run, at: number, loss: Loss | undefined): RunEnd {
   return { ...how, at, ...reason, ...breach, ...killed, ...unwritten, ...usage };
 }
 
-function causeOf(run: Run, loss: Loss | undefined): Pick<RunEnd, "cause"> & ChildExit {
+function causeOf(
+  run: Run,
+  loss: Loss | undefined,
+  jobs: Reason | undefined,
+): Pick<RunEnd, "cause"> & ChildExit {
   const { stopCause, lateStopCause, isChild, exit, breach } = run;
   // A stop that cut off the output counts, even though the command had exited by itself.
   const stop = stopCause ?? (loss === undefined ? undefined : lateStopCause);
@@ -230,7 +235,7 @@ function causeOf(run: Run, loss: Loss | undefined): Pick<RunEnd, "cause"> & Chil
   if (stop === "breached" || (stop === undefined && breach !== undefined)) {
     return { cause: "exited", signal: "SIGKILL" };
   }
-  if (stop === undefined && abandonedJobs(run) !== undefined) return { cause: "exited" };
+  if (stop === undefined && jobs !== undefined) return { cause: "exited" };
   return { cause: stop ?? (isChild ? "exited" : "lost"), ...exit };
 }
 
@@ -240,8 +245,8 @@ function abandonedJobs({ exit, killedLeftovers, control }: Run): Reason | undefi
   return killedJobs([...killedLeftovers.values()]);
 }
 
-function breachesOf(run: Run, cause: RunEnd["cause"]): readonly Reason[] {
-  const first = run.breach ?? (cause === "exited" ? abandonedJobs(run) : undefined);
+function breachesOf(run: Run, cause: RunEnd["cause"], jobs: Reason | undefined): readonly Reason[] {
+  const first = run.breach ?? (cause === "exited" ? jobs : undefined);
   const breaches = first === undefined ? [] : [first];
   if (run.wasForkRefused && (cause !== "exited" || run.exit?.exitCode !== 0)) {
     breaches.push(pidsLimitReached(run.confinement?.limits.pids));
@@ -249,14 +254,19 @@ function breachesOf(run: Run, cause: RunEnd["cause"]): readonly Reason[] {
   return breaches;
 }
 
-function reasonsOf(run: Run, cause: RunEnd["cause"], loss: Loss | undefined): readonly string[] {
+function reasonsOf(
+  run: Run,
+  cause: RunEnd["cause"],
+  loss: Loss | undefined,
+  jobs: Reason | undefined,
+): readonly string[] {
   const { beyondReach, killedLeftovers, oomKills, breach } = run;
   const reasons = stopReasons(run);
   if (cause === "lost") reasons.push("The keeper was killed, so the exit status is unknown.");
   if (cause === "lapsed")
     reasons.push("The attempt's lease expired because its node was cut off from the cluster.");
   if (oomKills !== undefined && breach === undefined) reasons.push(survivedKills(oomKills.count));
-  if (killedLeftovers !== undefined && abandonedJobs(run) === undefined)
+  if (killedLeftovers !== undefined && jobs === undefined)
     reasons.push(leftoverText([...killedLeftovers.values()]));
   if (loss !== undefined) {
     const amount = loss.bytes > 0 ? `${loss.bytes} bytes` : "some";

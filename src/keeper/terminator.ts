@@ -239,7 +239,7 @@ function killIfDue(run: Run, alive: readonly ProcessStat[], areLeftovers: boolea
 
 function noteLeftovers(run: Run, alive: readonly ProcessStat[]): void {
   for (const process of alive) {
-    const leftover = describeLeftover(process, run.pid);
+    const leftover = describeLeftover(process, run.session);
     if (leftover !== undefined) (run.killedLeftovers ??= new Map()).set(process.pid, leftover);
   }
 }

@@ -30,6 +30,11 @@ export const shellTable = [
 /** Scripts whose jobs belong to another shell than the one that Blanket checks. */
 export const innerShellTable = [
   ["bash -c 'tail -f /dev/null & true'", "its shell ended before its background jobs (tail)"],
+  // As Node.js and Go do, it undoes the shell's handling of signals.
+  [
+    "bash -c '(trap - INT QUIT; exec tail -f /dev/null) & true'",
+    "its shell ended before its background jobs (tail)",
+  ],
   ["bash -c 'setsid tail -f /dev/null & sleep 0.5'"],
   ["while :; do sleep 60; done & sleep 0.5; kill $!"],
 ];

@@ -351,8 +351,7 @@ while :; do
   fi
 done
 
-# Without b_reset, every process looks like a background job.
-[ "$b_status$b_cause" != 0 ] || [ -z "$b_reset" ] || note_jobs "$b_directory" "$b_spared $b_relay $b_witness"
+[ "$b_status$b_cause" != 0 ] || note_jobs "$b_directory" "$b_spared $b_relay $b_witness"
 for b_try in 1 2 3 4 5 6 7 8 9 10; do
   signal_all KILL || break
   sleep 0.1

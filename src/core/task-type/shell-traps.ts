@@ -266,13 +266,14 @@ function wordSet(words: readonly string[]): string {
 /**
  * The POSIX shell function `note_jobs DIRECTORY PIDS`, for a command that no keeper watches. It
  * reports a background job that outlives the command by more than the grace, apart from the PIDS.
- * The rule is that of the keeper's `describeLeftover`. Field 33 of `stat` has the ignored signals.
+ * The rule is that of the keeper's `describeLeftover`. In a session that others share, only the
+ * process group counts. Older processes belong to the runtime. Field 22 of `stat` is the start.
  */
 export const noteJobsFunction = `note_jobs() {
-  j_file=$1/${failureName} j_spared=" $2 " j_tries=${limits.leftoverGraceMs / pauseMs}
+  j_file=$1/${failureName} j_spared=" $PPID $2 " j_tries=${limits.leftoverGraceMs / pauseMs}
   read -r j_line </proc/$$/stat || return
   set -- \${j_line##*) }
-  j_group=$3
+  j_group=$3 j_start=\${20}
   while :; do
     j_name=
     for j_stat in /proc/[0-9]*/stat; do
@@ -280,7 +281,8 @@ export const noteJobsFunction = `note_jobs() {
       case $j_spared in *" \${j_line%% *} "*) continue ;; esac
       case $j_line in *" (sleep) "*) continue ;; esac
       set -- \${j_line##*) }
-      [ "$1" = Z ] || [ "$3" != "$j_group" ] || [ $((\${31} & 6)) != 6 ] || j_name=\${j_line#*(}
+      [ "$3" = "$j_group" ] || [ "$4" = $$ ] || continue
+      [ "$1" = Z ] || [ "\${20}" -lt "$j_start" ] || j_name=\${j_line#*(}
     done
     [ -n "$j_name" ] || return
     [ $((j_tries -= 1)) -gt 0 ] || break

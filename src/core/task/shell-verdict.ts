@@ -44,8 +44,13 @@ function describe(line: string, command: string, program = "a command"): string 
   return line === "0" ? "a background job failed" : `${program} failed on line ${line}`;
 }
 
+/** The first few of these names, without repetitions. */
+export function programList(names: readonly string[]): string {
+  return [...new Set(names)].slice(0, limits.leftoverNamesMax).join(", ");
+}
+
 export function backgroundJobs(names: readonly string[]): Reason {
-  const programs = [...new Set(names)].slice(0, limits.leftoverNamesMax).join(", ");
+  const programs = programList(names);
   const jobs = programs === "" ? "background jobs" : `background jobs (${programs})`;
   const text = `its shell ended before its ${jobs}; add "wait" to let them finish, or "kill $(jobs -p); wait" to stop them`;
   return { cause: "background-jobs", text };

@@ -22,7 +22,7 @@ import {
   leftoverText,
 } from "../process/background-jobs.ts";
 import { describe } from "../process/describe.ts";
-import { signal } from "../process/processes.ts";
+import { readProcess, signal } from "../process/processes.ts";
 import type { Command } from "../process/spawner.ts";
 import type { Child, Children } from "./children.ts";
 import { type ItemLimits, itemProcesses } from "./item-limits.ts";
@@ -127,7 +127,8 @@ async function finish(
 ): Promise<readonly Leftover[]> {
   const { child } = item;
   await until(deps, item, () => child.isGone ?? item.breach, graceMs);
-  const killed = itemProcesses().flatMap((one) => describeLeftover(one, child.pid) ?? []);
+  const session = readProcess(process.pid)?.session;
+  const killed = itemProcesses().flatMap((one) => describeLeftover(one, session) ?? []);
   while (!child.isGone) {
     if (!child.exit) signal(-child.pid, "SIGKILL");
     const answers = new Set(itemProcesses().map(({ pid }) => signal(pid, "SIGKILL")));
