@@ -22,9 +22,21 @@ const passing = [
   "false || echo b",
   "echo c | cat",
   "cat <<E\nd & | done\nE\n:",
+  "i=$((i + 1))",
+  "[ $((1 << 2)) = 5 ] && echo f; echo ${i:-g}",
+  "if [[ ${#i} == 9 ||\n $((0)) == 1 ]]; then :; fi",
+  "{ :; } </none || echo h",
 ];
-const failing = ["false", "cat /none | cat", "echo e | sh -c 'cat; exit 3'"];
+/** Bash runs no trap after these, or after the last one only from version 5.1 on. */
+const untrapped = [
+  "i=$((08 + 1))",
+  "echo $[1 / 0]",
+  "echo ${a b}",
+  "while read i; do :; done </none",
+];
+const failing = ["false", "cat /none | cat", "echo e | sh -c 'cat; exit 3'", ...untrapped];
 
+const substitution = (text) => `echo "$( ${text}\n)"`;
 const wrappers = [
   (text) => `( ${text}\n)`,
   (text) => `{ ${text}\n}`,
@@ -34,8 +46,14 @@ const wrappers = [
   (text) => `if true; then ${text}\nfi`,
   (text) => `case a in done|a) ${text}\n;; esac`,
   (text) => `{ ${text}\n} & wait`,
-  (text) => `echo "$( ${text}\n)"`,
+  (text) => `{ ${text}\n} </etc/passwd`,
+  substitution,
 ];
+
+/** A substitution gets no marks. docs/shell.md names that limit. */
+function isVisible([{ text }, wrap]) {
+  return wrap !== substitution || !untrapped.some((command) => text.includes(command));
+}
 
 const { script } = fc.letrec((tie) => ({
   script: fc
@@ -47,10 +65,11 @@ const { script } = fc.letrec((tie) => ({
   command: fc.oneof(
     { maxDepth: 2 },
     fc
-      .constantFrom(...passing, ...passing, ...passing, ...failing)
+      .constantFrom(...passing, ...passing, ...passing, ...passing, ...failing)
       .map((text) => ({ text, fails: failing.includes(text) })),
     fc
       .tuple(tie("script"), fc.constantFrom(...wrappers))
+      .filter(isVisible)
       .map(([inner, wrap]) => ({ ...inner, text: wrap(inner.text) })),
   ),
 }));

@@ -30,6 +30,21 @@ export interface PlacedCall extends Call {
   readonly end: number;
 }
 
+/** A word or an operator of a script, without its comments and here-documents. */
+export interface Token {
+  readonly text: string;
+  readonly isWord: boolean;
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface SplitScript {
+  readonly text: string;
+  readonly tokens: readonly Token[];
+  readonly calls: readonly PlacedCall[];
+  readonly comments: readonly Call[];
+}
+
 const quoted = String.raw`\$'(?:\\[^]|[^'\\])*'?|'[^']*'?|"(?:\\[^]|[^"\\])*"?|\x60[^\x60]*\x60?`;
 const nested = String.raw`[$=<>]\((?:[^()]|\([^()]*\))*\)*|\$\{[^}]*\}?`;
 const wordPart = String.raw`${quoted}|${nested}|\\[^]?|[^\s;&|()<>]`;
@@ -55,47 +70,53 @@ export function callsIn(script: string, isShell = true): readonly Call[] {
   return [...calls, ...comments];
 }
 
-export function splitScript(script: string): {
-  readonly calls: readonly PlacedCall[];
-  readonly comments: readonly Call[];
-} {
+export function splitScript(script: string): SplitScript {
+  const tokens: Token[] = [];
   const calls: PlacedCall[] = [];
   const comments: Call[] = [];
-  const tokens = new RegExp(token);
+  const pattern = new RegExp(token);
   let words: string[] = [];
-  let texts: string[] = [];
+  let documents: string[] = [];
   let line = "";
   let before = "";
   let start = 0;
   function endCall(after: string, end: number): void {
-    const isEmpty = words.length + texts.length === 0;
+    const isEmpty = words.length + documents.length === 0;
     const first = words.find((word) => !opener.test(word)) ?? "";
     if (!isEmpty)
-      calls.push({ ...callOf(words, texts, after === "|"), first, before, after, start, end });
+      calls.push({ ...callOf(words, documents, after === "|"), first, before, after, start, end });
     // A line may end after an operator.
     if (!isEmpty || after !== "\n") before = after;
     words = [];
-    texts = [];
+    documents = [];
   }
-  for (let found = tokens.exec(script); found !== null; found = tokens.exec(script)) {
+  for (let found = pattern.exec(script); found !== null; found = pattern.exec(script)) {
     const [, comment, word, operator] = found;
+    const text = word ?? operator;
+    if (text !== undefined)
+      tokens.push({ text, isWord: text === word, start: found.index, end: pattern.lastIndex });
     if (comment !== undefined)
       comments.push({ program: undefined, launchers: [], words: [comment], isProse: true });
     if (word !== undefined) {
       if (words.length === 0) start = found.index;
       words.push(word);
-      line += ` ${word}`;
+      if (mayNameDocument(line, word)) line += ` ${word}`;
     }
     if (operator === "\n") {
-      const document = hereDocument(line, script.slice(tokens.lastIndex));
-      if (document !== "") texts.push(document);
-      tokens.lastIndex += document.length;
+      const document = hereDocument(line, script.slice(pattern.lastIndex));
+      if (document !== "") documents.push(document);
+      pattern.lastIndex += document.length;
       line = "";
     }
     if (operator !== undefined) endCall(operator === "|&" ? "|" : operator, found.index);
   }
   endCall("", script.length);
-  return { calls, comments };
+  return { text: script, tokens, calls, comments };
+}
+
+/** Whether a command must follow this operator. */
+export function isJoining(operator: string | undefined): boolean {
+  return operator === "&&" || operator === "||" || operator === "|" || operator === "|&";
 }
 
 /** Its strings count as arguments. Plain words outside them are code, which a traceback names. */
@@ -109,6 +130,12 @@ function callsInOtherLanguage(script: string): readonly Call[] {
   ];
 }
 
+/** A `<<` is text in quotes, a shift in arithmetic, and over when its substitution is. */
+function mayNameDocument(line: string, word: string): boolean {
+  const isOpenSubstitution = /^[^']*\$\((?!\()/.test(word) && !/\n\s*\)"?$/.test(word);
+  return /^[\d&]?<</.test(word) || /<<-?$/.test(line) || isOpenSubstitution;
+}
+
 /** The start of `rest` that belongs to the last here-document of `line`. */
 function hereDocument(line: string, rest: string): string {
   const mark = [...line.matchAll(/(?<!<)<<-? ?['"\\]?([A-Za-z_]\w*)/g)].at(-1)?.[1];
@@ -117,7 +144,7 @@ function hereDocument(line: string, rest: string): string {
   return end === null ? rest : rest.slice(0, end.index + end[0].length);
 }
 
-function callOf(words: readonly string[], texts: readonly string[], isPiped: boolean): Call {
+function callOf(words: readonly string[], documents: readonly string[], isPiped: boolean): Call {
   const writesToLog = !isPiped && words.every((word) => !/^[\d&]?>(?!&[12]$)/.test(word));
   // After a launcher's option, nothing tells the option's value from the program.
   const isLauncher = (word: string, at: number) =>
@@ -129,7 +156,7 @@ function callOf(words: readonly string[], texts: readonly string[], isPiped: boo
   return {
     program,
     launchers: before.filter((word) => !assignment.test(word)).map(programName),
-    words: [...before.filter((word) => assignment.test(word)), ...after, ...texts],
+    words: [...before.filter((word) => assignment.test(word)), ...after, ...documents],
     isProse: writesToLog && (program === "echo" || program === "printf"),
   };
 }

@@ -1,9 +1,11 @@
 // A script runs as in the user's own bash, but succeeds only if none of its commands failed
 // unchecked, and its background jobs have ended. @see docs/shell.md
 
-import { type PlacedCall, splitScript } from "./command-words.ts";
+import { isJoining, type PlacedCall, type SplitScript, splitScript } from "./command-words.ts";
 import type { Environment } from "./environment.ts";
 import { hasShebang, scriptOf, typedComment } from "./shebang.ts";
+import { isSimpleJob, killsOf } from "./shell-kills.ts";
+import { evalOfVariable, withProbes } from "./shell-probes.ts";
 import { scanShell } from "./shell-scan.ts";
 import { type ScriptTraits, shellCode } from "./shell-traps.ts";
 import { quoteWord } from "./template.ts";
@@ -13,9 +15,6 @@ const codeVariable = "BLANKET_SHELL_CHECKS";
 
 /** Lets the DEBUG trap see the last pipeline of a script or an `eval`, and keeps the status. */
 const tail = "\n\n{ blanket_pass; } 2>/dev/null";
-
-/** How a list of commands runs its items. */
-const evalItem = 'eval "$BLANKET_ITEM"';
 
 export interface Script {
   readonly command: string;
@@ -29,23 +28,34 @@ export interface Script {
  */
 export function withChecks(command: string, given: Environment, isOwnVerdict: boolean): Script {
   const script = scriptOf(command, given);
-  const item = script.includes(evalItem) ? (given["BLANKET_ITEM"] ?? "") : "";
-  const evaluated = [...script.matchAll(evalOfVariable)].map(([, name = ""]) => given[name] ?? "");
-  const scripts = [script, ...evaluated];
+  const main = splitScript(script);
+  const names = script.matchAll(evalOfVariable);
+  const evaluated = new Map(
+    Array.from(names, ([, , name = ""]) => [name, splitScript(given[name] ?? "")]),
+  );
+  const scripts = [main, ...evaluated.values()];
   const traits = traitsOf(scripts, isOwnVerdict);
   const isNeeded = traits.isWatched || traits.hasJobs;
   if (!isNeeded || !scripts.every(isComplete)) return { command, variables: {} };
 
-  const prepare = (text: string) =>
-    traits.isWatched ? withStops(text, killsJobs(script + item)) : text;
+  const replaced = [...evaluated].filter(
+    ([name, { text }]) =>
+      name === itemVariable ||
+      (text.length <= evaluatedLengthMax && keepsValue(name, script, traits)),
+  );
+  const prepared = withProbes(
+    main,
+    traits,
+    replaced.map(([name]) => name),
+  );
   const isInVariable = script !== command;
   const code = [
     `unset ${codeVariable}; blanket_tail=${quoteWord(tail)}`,
-    ...(isInVariable ? replacement("script", script, prepare(script)) : []),
-    ...replacement("item", item, prepare(item)),
+    ...(isInVariable ? replacement("script", script, prepared) : []),
+    ...replaced.flatMap(([name, one]) => evaluatedCode(name, one, traits)),
     shellCode(traits),
   ];
-  const body = isInVariable ? evalScript : prepare(script) + tail;
+  const body = isInVariable ? evalScript : prepared + tail;
   return {
     command: `${opening} ${body}\n\n{ blanket_end; } 3>&2 2>/dev/null`,
     variables: { [codeVariable]: code.join("\n") },
@@ -53,7 +63,26 @@ export function withChecks(command: string, given: Environment, isOwnVerdict: bo
 }
 
 /** On the script's first line, so that the shell's messages keep their line numbers. */
-const opening = `blanket_pass() { return; }; blanket_end() { return; }; blanket_base=$LINENO; eval "\${BASH_VERSION:+$${codeVariable}}";`;
+const opening = `blanket_pass() { return; }; blanket_mark() { return; }; blanket_end() { return; }; blanket_base=$LINENO; eval "\${BASH_VERSION:+$${codeVariable}}";`;
+
+/** A list of commands has its item in this variable. */
+const itemVariable = "BLANKET_ITEM";
+
+/** The checks hold another variable's code twice, and must themselves fit into one. */
+const evaluatedLengthMax = 8_000;
+
+/** Whether the script only evaluates the variable, and so cannot have changed it. */
+function keepsValue(name: string, script: string, { hasCalls }: ScriptTraits): boolean {
+  const mentions = script.match(new RegExp(String.raw`\beval\b|\b${name}\b`, "g")) ?? [];
+  return !hasCalls && mentions.length === 2;
+}
+
+/** The task may get another value than the given one, such as a secret of the same name. */
+function evaluatedCode(name: string, script: SplitScript, traits: ScriptTraits): readonly string[] {
+  const guard = name === itemVariable ? "" : `[[ \${${name}-} != ${quoteWord(script.text)} ]] || `;
+  const settings = replacement(`code_${name}`, script.text, withProbes(script, traits));
+  return settings.map((setting) => guard + setting);
+}
 
 /** The variable keeps its value, because the script may read it. */
 function replacement(setting: string, value: string, prepared: string): readonly string[] {
@@ -62,35 +91,40 @@ function replacement(setting: string, value: string, prepared: string): readonly
 
 const evalScript = 'eval "${blanket_script-$DEFAULT_COMMAND}${blanket_tail-}"';
 
-const evalOfVariable = /\beval "?\$\{?(\w+)\}?"?(?=[ \t]*(?:[;&|)\n]|$))/g;
 const readsStatus = /\$\{?\?|\bPIPESTATUS\b|\btrap\b[^\n]*\b(?:ERR|DEBUG|RETURN)\b/;
 const endsByExit = /(?:^|[;\n])\s*exit(?:[ \t]+[^\s;&|]+)?[;\s]*$/;
 const singleAmpersand = /(?<![&|<>;])&(?![&>])/;
-const subshellJob = /\)[^\n;()]*(?<![&|<>])&(?![&>])/;
+/** A subshell that ends with a loop keeps its pid. */
+const subshellJob = /(?<!\bdone[;\s]*)\)[^\n;()]*(?<![&|<>])&(?![&>])/;
 const substitution = /\$\((?!\()|[<>]\(|`/;
 const functionOrSource = /\(\s*\)|\b(?:function|source)\b|(?:^|[\s;&|({])\.\s/;
 const wordAfterPipe = /(?<!\|)\|(?!\|)&?[\s\\]*("[^"\s]*"|[^\s;&|()`"']*)/g;
 
 /** Text in quotes counts too, because it may be a substitution. */
-function traitsOf(scripts: readonly string[], isOwnVerdict: boolean): ScriptTraits {
-  const calls = scripts.flatMap((script) => splitScript(script).calls);
-  const texts = scripts.map((script) => script.replaceAll(/^[ \t]*#.*$/gm, "").trim());
-  const text = texts.join("\n");
+function traitsOf(scripts: readonly SplitScript[], isOwnVerdict: boolean): ScriptTraits {
+  const calls = scripts.flatMap((script) => script.calls);
+  const uncommented = scripts.map(({ text }) => text.replaceAll(/^[ \t]*#.*$/gm, "").trim());
+  const text = uncommented.join("\n");
   const hasJobs = /\bcoproc\b/.test(text) || singleAmpersand.test(text);
   const isList = calls.slice(1).some(({ before }) => before !== "&&" && before !== "||");
   const mayHideFailure = isList || hasJobs || substitution.test(text);
   const judgesItself =
-    scripts.some(hasShebang) || readsStatus.test(text) || texts.some((one) => endsByExit.test(one));
+    scripts.some((script) => hasShebang(script.text)) ||
+    readsStatus.test(text) ||
+    uncommented.some((one) => endsByExit.test(one));
+  const hasCalls = functionOrSource.test(text);
+  const kills = killsOf(calls, hasCalls);
   return {
     isWatched: mayHideFailure && !isOwnVerdict && !judgesItself,
     hasJobs,
     signals: hasJobs ? stopSignals(text) : [],
-    killsSubshells: killsJobs(text) && (subshellJob.test(text) || calls.some(isListJob)),
+    killsSubshells: kills.reachesCompoundJob && (subshellJob.test(text) || calls.some(isListJob)),
+    killable: kills.jobs,
     exits: /\bexit\b/.test(text),
-    hasCalls: functionOrSource.test(text),
+    hasCalls,
     piped: [...text.matchAll(wordAfterPipe)].map(([, word = ""]) => word),
     started: calls.filter(isSimpleJob).map(({ first }) => first),
-    linesBefore: scripts[0]?.startsWith(typedComment) ? 1 : 0,
+    linesBefore: scripts[0]?.text.startsWith(typedComment) ? 1 : 0,
   };
 }
 
@@ -104,87 +138,9 @@ function stopSignals(text: string): readonly string[] {
   return ["1", "2", "15", ...(/-9\b|KILL\b/.test(text) ? ["9"] : [])];
 }
 
-/** Whether `kill` may get another job than a simple command, as in `monitor & pid=$!`. */
-function killsJobs(text: string): boolean {
-  const { calls } = splitScript(text);
-  const pids = calls.flatMap(({ before, first }, at) => {
-    const name = /^(\w+)="?\$!"?$/.exec(first)?.[1];
-    return name ? { name, isSimple: before === "&" && isSimpleJob(calls[at - 1]) } : [];
-  });
-  const isMonitor = (word: string): boolean => {
-    const own = pids.filter(({ name }) => name === word.replaceAll(/["${}]/g, ""));
-    return own.length > 0 && own.every(({ isSimple }) => isSimple);
-  };
-  const isSafe = (word: string): boolean => /^(?:-\w+|[\d&]?>.*)$/.test(word) || isMonitor(word);
-  return [...text.matchAll(/\bkill\b([^\n;|']*)/g)].some(
-    ([, words = ""]) => !words.trim().split(/\s+/).every(isSafe),
-  );
-}
-
-function isSimpleJob(call: PlacedCall | undefined): boolean {
-  return (
-    call?.after === "&" && !isJoining(call.before) && !/^(?:\}|done|fi|esac)?$/.test(call.first)
-  );
-}
-
-function isJoining(operator: string | undefined): boolean {
-  return operator === "&&" || operator === "||" || operator === "|";
-}
-
 /** Whether a line after the script would not become a part of its last command. */
-function isComplete(script: string): boolean {
-  const [place] = scanShell(`${script}\n\n\0`, "bash");
-  const last = splitScript(script).calls.at(-1);
-  const isOpen = isJoining(last?.after) || /(?<!\\)\\$/.test(script);
+function isComplete({ text, calls }: SplitScript): boolean {
+  const [place] = scanShell(`${text}\n\n\0`, "bash");
+  const isOpen = isJoining(calls.at(-1)?.after) || /(?<!\\)\\$/.test(text);
   return (place === "word" || place === "unknown") && !isOpen;
-}
-
-/** Adds commands that do nothing, at the places where the DEBUG trap would otherwise not run. */
-function withStops(script: string, kills: boolean): string {
-  const calls = splitScript(script).calls.filter((call) => !isInPattern(script, call));
-  const stops = calls.flatMap((call) => stopsOf(script, call, kills));
-  const parts = [0, ...stops.map(({ at }) => at)].map((from, n) =>
-    script.slice(from, stops[n]?.at),
-  );
-  // The scanner knows more of the grammar, such as arithmetic.
-  const places = scanShell(parts.join(" \0 "), "bash");
-  return parts
-    .map((part, n) => part + (places[n] === "word" ? (stops[n]?.text ?? "") : ""))
-    .join("")
-    .replaceAll(evalItem, () => 'eval "${blanket_item-$BLANKET_ITEM}"');
-}
-
-/** In `done|ok)` of a `case`, or in `[[ $x =~ (a & b) ]]`, the operators are part of a pattern. */
-function isInPattern(script: string, { start, end }: PlacedCall): boolean {
-  const lineStart = script.lastIndexOf("\n", end - 1) + 1;
-  const line = script.slice(lineStart, end);
-  const isInTest = line.lastIndexOf("[[") > line.lastIndexOf("]]");
-  return (
-    isInTest || /^done(?:\s*\|\s*(?:"[^"]*"|'[^']*'|[^\s|()"'])+)+\s*\)/.test(script.slice(start))
-  );
-}
-
-/** They use none of our functions, because the script may export a function that has them. */
-const doNothing = '{ : "$_"; } 2>/dev/null';
-const keepStatus = "(exit $?) 2>/dev/null";
-
-function stopsOf(script: string, call: PlacedCall, kills: boolean) {
-  const { first, before, after, start, end } = call;
-  const isJob = after === "&";
-  const isLoopInSubshell = first === "done" && (isJob || after === "|");
-  const stops = [];
-  const evaluation = /\beval ("?)\$\{?\w+\}?\1(?=[ \t]*$)/.exec(script.slice(start, end));
-  // Bash forgets PIPESTATUS when `eval` returns. A space would extend the end of a here-document.
-  if (evaluation && call.program === "eval") {
-    const at = start + evaluation.index + evaluation[0].length;
-    stops.push({ at, text: `${evaluation[1] ? "" : " "}"\${blanket_tail-}"` });
-  }
-  // Such a loop runs no EXIT trap.
-  if (isLoopInSubshell) stops.push({ at: start, text: `${keepStatus} && ${doNothing}; ` });
-  // Bash has no statuses for a pipeline in the background. With `&&`, a subshell runs it.
-  if (isJob && before === "|" && !kills)
-    stops.push({ at: end, text: ` && ${doNothing} || ${keepStatus} ` });
-  // The next command may be a subshell that replaces `$!`.
-  if (isJob) stops.push({ at: end + 1, text: ` ${doNothing};` });
-  return stops;
 }

@@ -3,6 +3,7 @@
 // @see docs/decisions/0031-shell-verdict.md
 
 import { limits } from "../limits.ts";
+import type { PlacedCall } from "./command-words.ts";
 import { quoteWord } from "./template.ts";
 
 /** How often a shell looks whether its background jobs have ended. */
@@ -71,12 +72,13 @@ blanket_pipeline() {
 /**
  * Bash keeps the status of a job that has ended, but a bare `wait` discards it. `$!` is also set by
  * `<(…)`, which `disown -h` tells from a job. A job without a name may be unknown to `wait` (127).
+ * Bash may lose the status of a job that ends while a signal interrupts `wait` (-1).
  * In bash 4.4, an unset `$!` is an error with `set -u`, and no signal interrupts `builtin wait`.
  */
 const jobs = `
 blanket_job= blanket_jobs=()
 blanket_track() {
-  local known=$blanket_job last=\${blanket_commands[(blanket_count - 1) & 15]-0}
+  local known=$blanket_job last=\${1-\${blanket_commands[(blanket_count - 1) & 15]-0}}
   if [[ -o nounset ]]; then set +u; blanket_job=$!; set -u; else blanket_job=$!; fi
   [[ $blanket_job != "$known" ]] || return 0
   blanket_is "$last" "$blanket_started" || last=0
@@ -99,7 +101,7 @@ blanket_collect() {
   return 0
 }
 blanket_ended() {
-  [[ $1 == 0 || "$1 $2" == "127 0" ]] || blanket_is_stop "$1" || blanket_note "$1" "$2"
+  [[ $1 == 0 || $1 == -1 || "$1 $2" == "127 0" ]] || blanket_is_stop "$1" || blanket_note "$1" "$2"
 }
 blanket_wait() {
   local blanket_status=0 blanket_pid=\${@:$#}
@@ -156,16 +158,20 @@ blanket_end() {
   return $((status ? status : \${blanket_failure%% *}))
 }`;
 
-/** A subshell has no last line of ours, so its EXIT trap looks at its last pipeline. */
+/**
+ * A subshell has no last line of ours, so its EXIT trap looks at its last pipeline. Before its
+ * first simple command, it may have started a job without a name.
+ */
 const steps = `
 blanket_statuses= blanket_level=$BASH_SUBSHELL
 blanket_step() {
   [[ $BASH_COMMAND != exit && $BASH_COMMAND != exit\\ * ]] || ((BASH_SUBSHELL)) || blanket_exit
   ((\${#FUNCNAME[@]} == 1)) || return 0
   if (($# == 3 || !blanket_pipes)); then blanket_statuses=; else blanket_pipeline "\${@:2:$#-2}"; fi
-  ((!blanket_forks)) || blanket_track
-  if ((BASH_SUBSHELL != blanket_level)); then
+  if ((BASH_SUBSHELL == blanket_level)); then ((!blanket_forks)) || blanket_track
+  else
     blanket_level=$BASH_SUBSHELL blanket_jobs=()
+    ((!blanket_forks)) || blanket_track 0
     ((!blanket_pipes)) || trap ${stepTrap("")} EXIT
   fi
   [[ $BASH_COMMAND == blanket_* || $BASH_COMMAND == 'exit $?' ]] ||
@@ -210,6 +216,19 @@ blanket_error() {
   esac
 }`;
 
+/** Notes the failures for which bash runs no trap. `shell-probes.ts` inserts the calls. */
+const marks = `
+blanket_reached= blanket_shut=0
+blanket_mark() {
+  local status=$?
+  case $1 in
+  end) blanket_reached=$2 ;;
+  next) [[ $blanket_reached == "$2" ]] || blanket_note 1 "$2 $"; blanket_reached= ;;
+  opened) [[ $blanket_shut == 0 ]] || blanket_note 1 "0 <" ;;
+  esac
+  return "$status"
+}`;
+
 /** What the text of a script says about it. */
 export interface ScriptTraits {
   /** Its failures count. Otherwise only its background jobs do. */
@@ -219,6 +238,8 @@ export interface ScriptTraits {
   readonly signals: readonly string[];
   /** It may kill a subshell by its pid, and expect the subshell's last command to die. */
   readonly killsSubshells: boolean;
+  /** The last commands of the jobs that it may kill. */
+  readonly killable: ReadonlySet<PlacedCall>;
   readonly exits: boolean;
   /** It has functions, or sources a file. */
   readonly hasCalls: boolean;
@@ -240,6 +261,7 @@ export function shellCode(traits: ScriptTraits): string {
   const always = [report, ending, ...(hasJobs ? [unfinishedJobs] : [])];
   const watching = [
     errors,
+    marks,
     ...(hasPipes ? [pipelines] : []),
     ...(hasJobs ? [jobs] : []),
     ...(hasSteps ? [steps] : []),

@@ -33,8 +33,10 @@ export function readFailure(report: string): ShellFailure {
   if (code === undefined) return unwrittenFailure;
   const program = splitScript(command).calls[0]?.program;
   if (code === "jobs") return backgroundJobs(program === undefined ? [] : [program]);
-  const what = describe(line, command, program);
-  const text = `${what}; to allow that, write { COMMAND || true; }`;
+  const text =
+    command === "$"
+      ? `bash abandoned the command on line ${line} after an error in an expansion or an assignment`
+      : `${describe(line, command, program)}; to allow that, write { COMMAND || true; }`;
   return { cause: "exit-code", text, exitCode: Number(code) };
 }
 

@@ -71,6 +71,29 @@ const cases = [
   ["echo a | cat; let x=1; { echo a; } > no/file; echo b", "the redirection"],
   [`command="${crash} | cat"; eval $command; echo b`, "sh failed on line 1"],
   [`command='cat <<E\na\nE'; eval "$command"; eval "cat <<E\nb\nE"`],
+  // Bash skips the rest of a top-level command after an error in an expansion.
+  ["true\nx=$((08+1)); echo a\necho b", "bash abandoned the command on line 2"],
+  ["echo $((1.5*2)) # a\n\n# b\necho b | cat", "command on line 1"],
+  ["echo $((1 << n))\nfor i in 1 0; do\n echo $((1/i))\ndone;\necho b", "command on line 2"],
+  ["true; echo $((08)) # a", "command on line 1"],
+  ["echo '<<E'; x=$(cat <<E\na\nE\n)\necho $((08))\necho b", "command on line 5"],
+  ["echo ${a b}\necho b", "command on line 1"],
+  ["echo $[1/0]\necho b", "command on line 1"],
+  ["true & wait; echo ${{ a }} && true &\nwait", "a background job failed"],
+  ["f()\n{\n echo $((1/0))\n}\nf\necho b", "command on line 5"],
+  ["if [ $((08)) = 8 ]; then echo a; else echo b; fi\necho c", "command on line 1"],
+  ["case a in\n done) ;;\n a) echo ${x:08}${PWD:08};;\nesac\necho b", "command on line 1"],
+  ["UID=5; echo a\necho b", "command on line 1"],
+  ["shopt -s failglob\necho none*\necho b", "command on line 2"],
+  ["set -eu\n[ $((1)) = 2 ] && echo a\n! echo ${x-b} c\necho $_ $LINENO"],
+  ["cat <<E &&\n$((1))\nE\n [[ ${x-} ||\n a ]]\na=(\n $((1))\n)\nset -x\necho ${a[0]}\necho b"],
+  ["echo $((1))\r\necho b\r\n"],
+  // Before version 5.1, bash runs no trap if the redirection of a compound command fails.
+  ["for i in 1; do if true; then :; fi <missing; done | cat", "the redirection"],
+  ["((0)); { echo a; } 2>&1 >no/file\necho b", "the redirection"],
+  ["{ :; } <missing || echo a; if { :; } <missing; then :; fi; { { :; } <missing; :; } | cat || :"],
+  ["f() { { :; } <missing; { echo a; } >log; }; f; export -f f; bash -c f 2>/dev/null"],
+  ["set -e; { echo a b; false && :; } >log; echo $_; { echo c >&2; } 2>log; cat log"],
   // Subshells.
   ["{ false; echo a; } 2>&1 | tee log", "false failed on line 1"],
   [`(cd .; ${crash} | cat); echo b`, "sh failed on line 1"],
@@ -103,8 +126,22 @@ const cases = [
   [`echo a | ${crash} & wait`, "sh failed on line 1"],
   [`(${crash} | tee log) & wait`, "sh failed on line 1"],
   [`${crash} & (sleep 0.1) & sleep 0.3; wait`, "sh failed on line 1"],
+  ["( { exit 3; } & wait; echo a )", "a background job failed"],
+  ["cat <(:) & wait; cat <(:); (wait; echo a)"],
   ["(exit 3) & wait", "a background job failed"],
-  [`echo a | ${crash} & wait; kill %2 2>/dev/null || true`, "a background job failed"],
+  [`echo a | ${crash} & wait; kill %2 2>/dev/null || true`, "sh failed on line 1"],
+  [`sleep 60 & ${crash} | tee log & wait $!; kill %1`, "sh failed on line 1"],
+  [
+    `trap 'kill $(jobs -p) 2>/dev/null' EXIT; for i in 1 2; do ${crash} | cat & done; wait`,
+    "sh failed on line 1",
+  ],
+  [
+    `(while :; do sleep 1; done) & m=$!; ${crash} | cat & p=$!; echo a; wait $p; kill $m`,
+    "sh failed on line 1",
+  ],
+  [`${crash} | cat & p=$!; while kill -0 $p 2>/dev/null; do sleep 0.1; done`, "sh failed"],
+  ["yes | wc -l & p=$!; (sleep 0.2; kill $p) & wait 2>/dev/null; echo b"],
+  ["trap : USR1; (sleep 0.2; kill -USR1 $$) & sleep 60 | cat & wait $!; kill %sleep; wait"],
   [`${crash} &\npid=$!\nwait $pid\necho b`, "sh failed on line 1"],
   [`${crash} & a=$!; true & wait $a $!`, "sh failed on line 1"],
   [`${crash} & sleep 0.3`, "sh failed on line 1"],
@@ -189,6 +226,11 @@ describe.concurrent("the checks", () => {
     expect(await runChecked(`${crash}; false; true`)).toMatchObject({ exitCode: 3 });
   });
 
+  test("leave a long script short enough to start", async ({ expect }) => {
+    const DEFAULT_COMMAND = "i=$((i + 1))\n".repeat(2_000);
+    expect((await runChecked(evalCommand, { DEFAULT_COMMAND })).outcome.kind).toBe("success");
+  });
+
   test("name no argument", async ({ expect }) => {
     const { outcome } = await runChecked(
       "PIN=1234 sudo -p hunter2 2>/dev/null; hunter2=$(false); :",
@@ -212,6 +254,16 @@ describe.concurrent("the checks", () => {
     expect(outcome.reason).toContain("sh failed on line 1");
   });
 
+  test("see an expansion error in a variable that is evaluated", async ({ expect }) => {
+    const JOB = "true\necho $((1/0))";
+    const { outcome } = await runChecked('eval "$JOB"; echo b', { JOB });
+    expect(outcome.reason).toContain("bash abandoned the command on line 2");
+    const changed = await runChecked('JOB="echo a"; eval "$JOB"', { JOB });
+    expect(changed.output).toEqual({ stdout: "a\n", stderr: "" });
+    const { command, variables } = withChecks('eval "$JOB"', { JOB }, false);
+    expect((await run(command, { ...variables, JOB: "echo a" })).output).toEqual(changed.output);
+  });
+
   test("report a failure after the script has deleted its directory's files", async ({
     expect,
   }) => {
@@ -232,6 +284,8 @@ describe.concurrent("the checks", () => {
 
   test("leave the verdict to a shell that is not bash", async ({ expect }) => {
     expect(await runChecked("false; echo a", {}, { shell: "dash" })).toMatchObject({ exitCode: 0 });
+    const marked = "set -u\n{ echo $((1)); } >log\ncat log";
+    expect(await runChecked(marked, {}, { shell: "dash" })).toEqual(await run(marked, {}));
     expect(await runChecked(`true; ${crash}`, {}, { shell: "dash" })).toMatchObject({
       exitCode: 3,
     });
