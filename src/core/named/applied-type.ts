@@ -151,13 +151,18 @@ export function movingSchedules(
     .map(({ name }) => name);
 }
 
-/** The `source` of the types that nodes apply from a directory that they watch. */
+const watchedPrefix = "watched.";
+/** With the prefix, the limit of a source's name. */
+const watchedCharsMax = 120;
+
+/** The `source` of the types from a watched directory. An import needs a valid name. */
 export function watchedSourceOf(directory: string): string {
-  return `watched:${directory}`;
+  const names = directory.match(/[\w.-]+/g) ?? [];
+  return watchedPrefix + names.join("-").slice(-watchedCharsMax);
 }
 
 export function isWatched(source: string): boolean {
-  return source.startsWith(watchedSourceOf(""));
+  return source.startsWith(watchedPrefix);
 }
 
 /** The types that `--prune` removes. */

@@ -269,7 +269,7 @@ test("the schedules of a file that leaves a watched directory pause until it ret
   renameSync(at("disk"), at("watched"));
   await until("billing", "ACTIVE");
   expect([await stateOf("bill"), await stateOf("kept")]).toEqual(["PAUSED", "PAUSED"]);
-  for (const type of ["bill", "billing", "one", "two"]) await cli.output("rm", "type", type);
+  for (const type of ["bill", "billing", "two"]) await cli.output("rm", "type", type);
 });
 
 test("an import restores the types, and the schedules paused", async () => {
@@ -293,7 +293,11 @@ test("an import restores the types, and the schedules paused", async () => {
     err: expect.stringContaining("the schedule job was refused"),
   });
   const { typeSources } = await (await node.request("GET", "/export/definitions")).json();
-  expect(typeSources).toEqual({ job: "my-jobs", tree: "jobs" });
+  expect(typeSources).toEqual({
+    job: "my-jobs",
+    tree: "jobs",
+    one: expect.stringMatching(/^watched/),
+  });
 });
 
 test("a node that joins after the applying node is gone runs the type", async () => {

@@ -256,7 +256,7 @@ test("a missing file pauses only its own source's schedules, and ends only that 
     at((control) =>
       control.editSchedule(name, async (definition) => ({ definition, paused: true }), "ada"),
     );
-  await apply(toml, { source: "watched:/w" });
+  await apply(toml, { source: "watched.w" });
   await pause("a");
   expect(await setGone(true)).toEqual(["b", "c"]);
   await pause("b");
