@@ -55,20 +55,26 @@ export function mayRunUntil(record: TaskRecord, facts: LostFacts): number {
   return startedAt + timeoutMs + longestStopMs(spec.killGraceMs ?? type?.killGraceMs ?? 0);
 }
 
-/** A run that keeps later ones from starting, and has an attempt on a lost node. */
+/** A run that keeps later ones from starting, and has an attempt or its voters on lost nodes. */
 export interface LostRun {
   readonly id: TaskId;
-  /** The node's name. */
-  readonly node: string;
+  /** Their names. */
+  readonly nodes: readonly string[];
+  /** They are its voters, so they may also start an attempt that this node does not know of. */
+  readonly lacksQuorum: boolean;
   readonly awayMs: number;
-  /** When the schedule goes on by itself. Infinity while the run has other work too. */
+  /** When the schedule goes on by itself. Infinity while the run has other work, or no quorum. */
   readonly until: number;
 }
 
 /** A phrase about the run's schedule. */
-export function whyHeldUp({ id, node, until }: LostRun): string {
+export function whyHeldUp({ id, nodes, lacksQuorum, until }: LostRun): string {
+  const run = id.slice(0, shortIdDigits);
+  const node = nodes.join(" and ");
+  if (lacksQuorum)
+    return `its run ${run} may be started by ${node}, which cannot be reached; no other run starts until that run has a quorum again`;
   const limit = Number.isFinite(until) ? `, or until ${rfc3339(toMinute(until))}` : "";
-  return `its run ${id.slice(0, shortIdDigits)} may still be going on ${node}, which is unreachable; no other run starts until ${node} answers${limit}`;
+  return `its run ${run} may still be going on ${node}, which is unreachable; no other run starts until ${node} answers${limit}`;
 }
 
 /** Rounds up, so that the text does not change from one look to the next. */
@@ -76,9 +82,13 @@ function toMinute(time: number): number {
   return Math.ceil(time / 60_000) * 60_000;
 }
 
-export function lostRunAdvice({ id, node }: LostRun): readonly string[] {
+export function lostRunAdvice({ id, nodes, lacksQuorum }: LostRun): readonly string[] {
+  const node = nodes.join(" or ");
+  const giveUp = `let the schedule go on with \`blanket cancel --force ${id.slice(0, shortIdDigits)}\``;
   return [
     `Start Blanket on ${node}, or reconnect it.`,
-    `If you know that the run has ended, let the schedule go on with \`blanket cancel --force ${id.slice(0, shortIdDigits)}\`.`,
+    lacksQuorum
+      ? `If that is impossible, ${giveUp}. The run can still start if ${node} returns.`
+      : `If you know that the run has ended, ${giveUp}.`,
   ];
 }

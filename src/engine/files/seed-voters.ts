@@ -1,17 +1,22 @@
 import type { NodeId } from "../../core/ids.ts";
+import { valueIn } from "../../core/named/named.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
 import type { Members } from "../membership/members.ts";
 import { storeRecords } from "../membership/record-rpc.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 import { moveFiles } from "./replicate-blobs.ts";
 
-interface SeedVotersDeps {
+interface StoreDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
+}
+
+interface SeedVotersDeps extends StoreDeps {
+  readonly replica: Replica;
 }
 
 /**
@@ -26,12 +31,20 @@ export async function seedVoters(
 ): Promise<boolean> {
   const { published } = task;
   if (published === undefined) return false;
-  return (await storeOnVoters(deps, published, to)) && moveFiles(deps, task, to);
+  const records = [published, ...latestRuns(deps, published)];
+  const stored = await Promise.all(records.map((record) => storeOnVoters(deps, record, to)));
+  return stored.every(Boolean) && moveFiles(deps, task, to);
+}
+
+/** A schedule's runs keep their voters. Its new voters must know them, or runs could overlap. */
+function latestRuns({ replica }: SeedVotersDeps, record: TaskRecord): readonly TaskRecord[] {
+  const { lastRuns = [], retriedRuns = [] } = valueIn(record, "schedule") ?? {};
+  return [...lastRuns, ...retriedRuns].flatMap((id) => replica.live(id)?.published ?? []);
 }
 
 /** Like `seedVoters`, but without the files. The record must already be on this node's disk. */
 export async function storeOnVoters(
-  { options, members }: SeedVotersDeps,
+  { options, members }: StoreDeps,
   record: TaskRecord,
   voters: readonly NodeId[],
 ): Promise<boolean> {

@@ -16,3 +16,10 @@ export function claimedMembers(
     record?.decided.value.phase === "CLAIMED" && isBelow(record.id) ? record : [],
   );
 }
+
+/** A group's members that have not ended, at any depth. */
+export function unendedMembers(rows: TaskIndex, { id }: TaskRecord): readonly TaskRecord[] {
+  return [...rows.membersOf(id)].flatMap(({ finishedAt, record }) =>
+    finishedAt === 0 && record ? [record, ...unendedMembers(rows, record)] : [],
+  );
+}

@@ -6,11 +6,12 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import { seedVoters } from "../files/seed-voters.ts";
 import type { Members } from "../membership/members.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 
 interface MoveVotersDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
+  readonly replica: Replica;
   readonly members: Members;
   readonly decisions: Decisions;
 }

@@ -26,7 +26,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
 import { defaultRule } from "./alerts.ts";
 import type { OutboxDelivery } from "./deliver.ts";
-import { skipsPerNode } from "./overlap.ts";
+import { isOrphaned, skipsPerNode } from "./overlap.ts";
 import { absentNodes, type RunPlanner } from "./plan-runs.ts";
 import { afterRestarts, type RestartDeps, restartDueInMs } from "./restarts.ts";
 import type { RunHistory } from "./run-history.ts";
@@ -274,11 +274,15 @@ function cancelReplaced(
   }
 }
 
-type CancelDeps = Pick<AdvancerDeps, "ports" | "taskActions" | "runHistory">;
+type CancelDeps = Pick<
+  AdvancerDeps,
+  "ports" | "replica" | "members" | "taskActions" | "runHistory"
+>;
 
 /**
- * Cancels the runs that would start beside a new one when their nodes return. Returns false if one
- * is left, or if a run counts that was not among the `known` ones, because its node is back.
+ * Cancels the runs that would later start beside a new one, and gives up those whose voters were
+ * removed. Returns false if one is left, or if a run counts that was not among the `known` ones,
+ * because its node is back.
  */
 export async function clearWay(
   deps: CancelDeps,
@@ -288,7 +292,7 @@ export async function clearWay(
 ): Promise<boolean> {
   const { runHistory } = deps;
   const stranded = () => runHistory.stranded(name).filter(counts);
-  await Promise.all(stranded().map(({ id }) => cancelRun(deps, id)));
+  await Promise.all(stranded().map((run) => cancelRun(deps, run.id, isOrphaned(deps, run))));
   const isKnown = (run: TaskRecord) => known.some(({ id }) => id === run.id);
   return stranded().length === 0 && runHistory.unfinished(name).filter(counts).every(isKnown);
 }
@@ -299,8 +303,12 @@ export function cancelOutwaited(deps: CancelDeps, name: string, except?: TaskId)
 }
 
 /** A cancel that fails, for lack of a quorum, is repeated at a later tick. */
-async function cancelRun({ ports, taskActions }: CancelDeps, id: TaskId): Promise<void> {
-  await taskActions.cancel(id).catch((error: unknown) =>
+async function cancelRun(
+  { ports, taskActions }: CancelDeps,
+  id: TaskId,
+  isForced = false,
+): Promise<void> {
+  await taskActions.cancel(id, isForced).catch((error: unknown) =>
     ports.log.debug("could not cancel a run to replace it", {
       task: id,
       reason: errorMessage(error),

@@ -3,8 +3,9 @@
 import type { Rights } from "../../core/access/owner.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { shortIdDigits, type TaskId } from "../../core/ids.ts";
+import { namedId } from "../../core/named/named.ts";
 import { scheduleOwner } from "../../core/older-data/schedule-creator.ts";
-import type { TaskRecord } from "../../core/record/record.ts";
+import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { narrowed, withPerson } from "../../core/rights/rights.ts";
 import {
   isRetrying,
@@ -18,6 +19,7 @@ import type { Schedule } from "../../core/schedule/schedule.ts";
 import { isAlways, type ScheduleDefinition } from "../../core/spec/schedule-definition.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { underRights } from "../access/task-rights.ts";
+import { storeOnVoters } from "../files/seed-voters.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { scheduledSpec } from "../submission/checked-spec.ts";
 import { assertQueueNotFull, type Submitter } from "../submission/submit.ts";
@@ -151,13 +153,22 @@ function isRival(definition: ScheduleDefinition, run: TaskRecord, other: TaskRec
 async function endTurn(deps: AdvancerDeps, name: string, until: number | undefined, id: TaskId) {
   const isUnended = (run: TaskId) => deps.replica.live(run) !== undefined;
   await deps.namedRecords
-    .update("schedule", name, (before) => {
+    .update("schedule", name, async (before) => {
       if (before === undefined) return before;
+      await shareRetry(deps, name, id);
       const retriedRuns = [...new Set(before.retriedRuns?.filter(isUnended)).add(id)];
       const isOwnTurn = before.retryingUntil === until;
       return { ...(isOwnTurn ? withoutRetries(before) : before), retriedRuns };
     })
     .catch(undefinedIf("TASK_UNDECIDED"));
+}
+
+/** A retry has voters of its own, and a partition may separate them from those of the schedule. */
+async function shareRetry(deps: AdvancerDeps, name: string, id: TaskId): Promise<void> {
+  const { ports, replica } = deps;
+  const schedule = replica.live(namedId(ports.hash, "schedule", name))?.working;
+  const retry = replica.live(id)?.published;
+  if (schedule && retry) await storeOnVoters(deps, retry, votersOf(schedule));
 }
 
 /** Refuses a new run while one that `counts` has not ended. */

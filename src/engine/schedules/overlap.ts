@@ -8,10 +8,11 @@ import { type LostRun, mayRunUntil } from "../../core/schedule/overlap.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { hasTicks, type ScheduleDefinition } from "../../core/spec/schedule-definition.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import { isStranded as hasRemovedVoters } from "../consensus/take-over.ts";
 import { typeOfTask } from "../execution/wall-time.ts";
 import type { Members } from "../membership/members.ts";
 import type { MemberStates } from "../query/member-states.ts";
-import { claimedMembers } from "../replica/claimed-members.ts";
+import { unendedMembers } from "../replica/claimed-members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
@@ -35,11 +36,12 @@ export function skipsPerNode({ nodes, overlap }: ScheduleDefinition): boolean {
 
 /**
  * Until when an unended run, or a member of one, counts. That is Infinity unless it depends on a
- * lost node, which may never report its end.
+ * lost node, which may never report its end, and its voters can cancel it afterwards.
  */
 export function countsUntil(deps: OverlapDeps, schedule: string, task: TaskRecord): number {
   const { spec, value } = task.decided;
   if (isApart(deps, schedule, task)) return 0;
+  if (awayVoters(deps, task).length > 0) return Infinity;
   if (value.phase === "CLAIMED") return attemptUntil(deps, schedule, task, value.owner);
   const own = canStart(deps, schedule, task) ? Infinity : 0;
   const { progress } = spec;
@@ -55,7 +57,7 @@ export function countsUntil(deps: OverlapDeps, schedule: string, task: TaskRecor
   return until;
 }
 
-/** Undefined unless the run has an attempt on a lost node, which could overlap with a later run. */
+/** Undefined unless the run depends on a lost node, where it could overlap with a later run. */
 export function asLostRun(
   deps: OverlapDeps,
   schedule: string,
@@ -64,25 +66,61 @@ export function asLostRun(
   const { members, named, replica } = deps;
   const overlap = named.get("schedule", schedule)?.definition.overlap ?? "allow";
   if (overlap === "allow" || isApart(deps, schedule, run)) return undefined;
-  for (const { decided, forced } of [run, ...claimedMembers(replica.rows, run)]) {
-    if (decided.value.phase !== "CLAIMED" || forced) continue;
-    const { owner } = decided.value;
-    const awayMs = members.isRetired(owner) ? undefined : members.awayMs(owner);
-    if (awayMs === undefined) continue;
-    const until = countsUntil(deps, schedule, run);
-    return { id: run.id, node: members.nameOf(owner), awayMs, until };
+  for (const task of [run, ...unendedMembers(replica.rows, run)]) {
+    if (task.forced) continue;
+    const voters = awayVoters(deps, task);
+    const nodes = voters.length > 0 ? voters : awayOwners(deps, task);
+    if (nodes.length === 0) continue;
+    return {
+      id: run.id,
+      nodes: nodes.map(members.nameOf),
+      lacksQuorum: voters.length > 0,
+      awayMs: Math.max(...nodes.map((node) => members.awayMs(node) ?? 0)),
+      until: countsUntil(deps, schedule, run),
+    };
   }
   return undefined;
 }
 
-/** A run that waits for a lost node. It counts for nothing, and can still be cancelled. */
+/**
+ * A run that counts for nothing, but would start when its node returns or `recover` gives it new
+ * voters. It can still be ended.
+ */
 export function isStranded(deps: OverlapDeps, schedule: string, run: TaskRecord): boolean {
   const definition = deps.named.get("schedule", schedule)?.definition;
   if (definition === undefined || definition.overlap === "allow" || !hasTicks(definition))
     return false;
   if (isApart(deps, schedule, run) || isStopping(run.decided.value)) return false;
-  const hasQuorum = deps.members.whyUndecided(votersOf(run)) === undefined;
-  return hasQuorum && isPinnedToLostNode(deps, run) && countsUntil(deps, schedule, run) === 0;
+  if (countsUntil(deps, schedule, run) !== 0) return false;
+  return isPinnedToLostNode(deps, run) || isOrphaned(deps, run);
+}
+
+/** Whether the voters of the run, or of one of its members, were removed. */
+export function isOrphaned(
+  { members, replica }: Pick<OverlapDeps, "members" | "replica">,
+  run: TaskRecord,
+): boolean {
+  const tasks = [run, ...unendedMembers(replica.rows, run)];
+  return tasks.some((task) => hasRemovedVoters(members, task));
+}
+
+/**
+ * The voters that a task lacks for a quorum, unless they were removed. They may be on the other
+ * side of a partition, and start an attempt at any time. Nothing on this side can prevent that.
+ */
+function awayVoters(deps: OverlapDeps, task: TaskRecord): readonly NodeId[] {
+  const { members } = deps;
+  const voters = votersOf(task);
+  if (members.whyUndecided(voters) === undefined || hasRemovedVoters(members, task)) return [];
+  return voters.filter((voter) => isAway(deps, voter));
+}
+
+function awayOwners(deps: OverlapDeps, { decided: { value } }: TaskRecord): readonly NodeId[] {
+  return value.phase === "CLAIMED" && isAway(deps, value.owner) ? [value.owner] : [];
+}
+
+function isAway({ members }: OverlapDeps, node: NodeId): boolean {
+  return !members.isAlive(node) && !members.isRetired(node);
 }
 
 function attemptUntil(deps: OverlapDeps, name: string, task: TaskRecord, owner: NodeId): number {
@@ -112,7 +150,7 @@ function isApart(deps: OverlapDeps, schedule: string, task: TaskRecord): boolean
 
 function canStart(deps: OverlapDeps, schedule: string, task: TaskRecord): boolean {
   // The schedule can outlive the voters of an earlier run, because it is taken over.
-  if (deps.members.whyUndecided(votersOf(task)) !== undefined) return false;
+  if (hasRemovedVoters(deps.members, task)) return false;
   // A schedule that is itself pinned to a lost node waits for it, so that runs do not pile up.
   const isSpread = deps.named.get("schedule", schedule)?.definition.nodes !== undefined;
   return !isSpread || !isPinnedToLostNode(deps, task);

@@ -19,11 +19,11 @@ export interface RunHistory {
   runs(schedule: string): readonly Row[];
   /** The runs that the overlap policy counts. */
   unfinished(schedule: string): readonly TaskRecord[];
-  /** Those of them that have an attempt on a lost node, and so keep later runs from starting. */
+  /** Those of them that depend on a lost node, and so keep later runs from starting. */
   lost(schedule: string): readonly LostRun[];
   /** The runs on lost nodes that the overlap policy has stopped waiting for. */
   outwaited(schedule: string): readonly LostRun[];
-  /** The runs that do not count while they wait for a lost node, and start on its return. */
+  /** The runs that do not count, but would start once a node returns or they get new voters. */
   stranded(schedule: string): readonly TaskRecord[];
   /** The runs that are or may become active, even if their nodes or their voters are lost. */
   unended(schedule: string): readonly TaskRecord[];

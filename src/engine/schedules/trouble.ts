@@ -24,7 +24,7 @@ import { ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { isCaughtUp } from "../base/session.ts";
 import { wakeGraceMs } from "../membership/wakeable.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
-import { claimedMembers } from "../replica/claimed-members.ts";
+import { claimedMembers, unendedMembers } from "../replica/claimed-members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { OutboxDelivery } from "./deliver.ts";
 import type { RunHistory } from "./run-history.ts";
@@ -168,18 +168,12 @@ function waiting(
     ? view.group?.succeeded !== 0 || view.group.failed !== 0
     : run.decided.value.n > 0;
   if (hasStarted && blockedTick(schedule, run) === undefined) return undefined;
-  const late = [run, ...waitingMembers(deps, run)].find(
+  const late = [run, ...unendedMembers(replica.rows, run)].find(
     (task) => !task.decided.spec.progress && isLate(task) && presenter.stateOf(task) === "WAITING",
   );
   if (late === undefined) return undefined;
   const why = (isGroup ? undefined : whyUnrunnable(deps, needsOf(run.decided.spec))) ?? view.reason;
   return { cause: "waiting", tick, reason: `its runs cannot start: ${why ?? "no slot is free"}` };
-}
-
-function waitingMembers(deps: TroubleDeps, { id }: TaskRecord): readonly TaskRecord[] {
-  return [...deps.replica.rows.membersOf(id)].flatMap(({ finishedAt, record }) =>
-    finishedAt === 0 && record ? [record, ...waitingMembers(deps, record)] : [],
-  );
 }
 
 /** The first tick that was skipped or queued since the run was created. */

@@ -114,7 +114,7 @@ test("a waiting run that has lost its voters for good does not stop the schedule
   for (const name of lost) await cluster.ask("rabbit", (control) => control.removeNode(name));
   await cluster.pass(30 * second);
   const states = (await runs()).map(({ state }) => state);
-  expect(states.slice(0, 2)).toEqual(["HELD", "SUCCESS"]);
+  expect(states.slice(0, 2)).toEqual(["LOST", "SUCCESS"]);
 });
 
 test("a node that still sees a tick replacing does not cancel that tick's run", async () => {
