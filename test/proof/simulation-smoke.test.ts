@@ -19,6 +19,7 @@ it.each([
   { mode: "gangs", seeds: "5" },
   { mode: "pools", seeds: "5" },
   { mode: "cleanups", seeds: "5" },
+  { mode: "directories", seeds: "3" },
   { mode: "disasters", seeds: "3" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, first = "101" }) => {
   // Each worker takes about as long to load and warm up as five seeds.
@@ -31,7 +32,7 @@ it.each([
 
 /**
  * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools,
- * gangs, packs, fair share, transfers and releases, and two for kept room.
+ * gangs, packs, fair share, transfers, releases and directories, and two for kept room.
  */
 const flaws = [
   "vote-unsynced",
@@ -50,6 +51,7 @@ const flaws = [
   "old-release-admitted",
   "all-keep-room",
   "no-room-kept",
+  "any-copy-will-do",
 ];
 
 /** Some flaws show only in certain clusters. Their search starts at a seed that draws one. */

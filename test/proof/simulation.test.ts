@@ -21,6 +21,7 @@ describe("the simulator", () => {
     { mode: "groups", seeds: "200", often: /\d{3,} {2}group reopened/ },
     { mode: "cleanups", seeds: "100", often: /\d{3,} {2}command starts/ },
     { mode: "gangs", seeds: "100", often: /\d{3,} {2}command starts/ },
+    { mode: "directories", seeds: "100", often: /\d{3,} {2}task of --here starts/ },
     { mode: "disasters", seeds: "200", often: /\d{3,} {2}recover/ },
   ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, often }) => {
     const flags = ["--mode", mode, "--seed", firstSeed, "--seeds", seeds];

@@ -50,6 +50,8 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
 
   cleanups: [],
 
+  directories: ["task of --here starts", "task with a cwd starts"],
+
   disasters: ["recover"],
 };
 

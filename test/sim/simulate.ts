@@ -1,6 +1,7 @@
 import type { Chance } from "../support/chance.ts";
 import { createFaults } from "./faults/faults.ts";
 import { loseMajority } from "./faults/machine-faults.ts";
+import { isolateWaitingRun } from "./faults/run-voters.ts";
 import { Finding } from "./judge/finding.ts";
 import { comeToRest, listed } from "./rest.ts";
 import { passTime } from "./turns.ts";
@@ -8,6 +9,7 @@ import { cleanupTypes, pooledTypes, type SimType, simTypes } from "./types.ts";
 import { answerQuestions } from "./users/approvals.ts";
 import { holdContest } from "./users/contest.ts";
 import { convert } from "./users/conversion.ts";
+import { inDirectory } from "./users/directories.ts";
 import { ganged, linked, tendGroups } from "./users/groups.ts";
 import { rotate } from "./users/rotation.ts";
 import { createScheduleUsers, type ScheduleUsers } from "./users/schedules.ts";
@@ -24,6 +26,7 @@ import { additionsOf, createWorld, type World } from "./world.ts";
  * - `gangs`: as `liveness`, with gangs that compete with each other and with ordinary tasks
  * - `cleanups`: as `liveness`, with task types that have a cleanup
  * - `pools`: as `liveness`, with types that have limits and rates
+ * - `directories`: as `liveness`, with tasks whose directory only some machines have
  * - `disasters`: as `groups` and `pools`, until a majority loses its disks and `recover` is run
  */
 export type Mode =
@@ -34,6 +37,7 @@ export type Mode =
   | "gangs"
   | "cleanups"
   | "pools"
+  | "directories"
   | "disasters";
 
 /** What came of one seed. */
@@ -56,6 +60,7 @@ const faultsMsOf = {
   pools: () => 45_000,
   cleanups: () => 60_000,
   gangs: () => 45_000,
+  directories: () => 45_000,
   disasters: (chance: Chance) => 15_000 + 15_000 * chance.float(),
 } as const;
 
@@ -68,12 +73,14 @@ const userPausesMs = {
   cleanups: 400,
   gangs: 800,
   pools: 250,
+  directories: 400,
   disasters: 600,
 } as const;
 
 const variations: Partial<Record<Mode, Variation>> = {
   groups: linked,
   gangs: ganged,
+  directories: inDirectory,
   disasters: linked,
 };
 
@@ -181,6 +188,7 @@ function beginSchedules(world: World, { client }: Users): ScheduleUsers {
   const schedules = createScheduleUsers(world, client);
   for (const machine of machines) machine.hasOtherZoneData = chance.holds(0.3);
   repeat(world, 300 * 10 ** chance.float(), schedules.act);
+  if (chance.holds(0.5)) repeat(world, 3_000, () => isolateWaitingRun(world, client));
   return schedules;
 }
 

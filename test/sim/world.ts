@@ -6,12 +6,14 @@ import { isAlwaysRun } from "../../src/core/schedule/always.ts";
 import { permitRule } from "../../src/core/task/permit-rule.ts";
 import { createCrontabDriver } from "../../src/engine/drivers/crontab-driver.ts";
 import type { StoreOperation } from "../../src/ports/store.ts";
+import { createFakeAccounts } from "../doubles/accounts.ts";
 import { createChance, type Chance } from "../support/chance.ts";
 import { createTimeline } from "../support/timeline.ts";
 import { keySpace, type Cluster, type History } from "./cluster.ts";
 import { createDisturbances } from "./faults/disturbances.ts";
 import { createMachine, type Machine, type MachineWatch } from "./host/machine.ts";
 import { savedBy, statePath } from "./host/program.ts";
+import { hasDirectory } from "./host/sim-directories.ts";
 import { createSimPower } from "./host/sim-power.ts";
 import { largeBytes, createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
 import { throughBytes } from "./host/through-bytes.ts";
@@ -143,6 +145,7 @@ export function createWorld(
         clockRate: 0.98 + chance.float() * 0.04,
         seeds: (self) => (isFounder(self) ? [] : seedsOf(self).map(network.addressOf)),
         asStored,
+        accounts: createFakeAccounts(undefined, (path) => hasDirectory(name, path)),
         gpusPerOwner: additions.gpusPerOwner,
         drivers: (_clock, runner) => [createCrontabDriver(runner, "user")],
         transfers: additions.hasLargeUploads
@@ -275,6 +278,7 @@ function kindsOf(record: TaskRecord | undefined): readonly string[] {
     ...(spec.member?.pack ? ["pack"] : []),
     ...(spec.owner === "bob" || spec.owner === "cy" ? ["task of another owner"] : []),
     ...(spec.account ? ["task of a person"] : []),
+    ...(spec.cwd ? [spec.environment["HERE"] ? "task of --here" : "task with a cwd"] : []),
     ...(isAlwaysRun(spec) ? ["@always run"] : []),
   ];
 }

@@ -35,6 +35,7 @@ export const usage = `Simulate clusters in virtual time and check Blanket's guar
                 pools: as liveness, with types that have limits and rates
                 cleanups: as liveness, with task types that have a cleanup
                 gangs: as liveness, with gangs that compete for nodes
+                directories: as liveness, with tasks of --cwd and --here
                 disasters: groups and pools, until most disks are lost; then recover
   --trace       print every event
   --bug NAME    plant a flaw before the run (names below)
@@ -94,6 +95,7 @@ const modes = [
   "pools",
   "gangs",
   "cleanups",
+  "directories",
   "disasters",
 ] as const;
 

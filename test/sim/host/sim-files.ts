@@ -1,10 +1,11 @@
 import { BlanketError } from "../../../src/core/errors.ts";
 import type { Files } from "../../../src/ports/files.ts";
+import { directoriesOf } from "./sim-directories.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { SimProcess } from "./sim-process.ts";
 
 /** The Files port of one process: making and removing directories takes time, and room on disk. */
-export function onDisk(files: Files, disk: SimDisk, process: SimProcess): Files {
+export function onDisk(files: Files, disk: SimDisk, process: SimProcess, machine: string): Files {
   function change(act: () => Promise<void>): Promise<void> {
     return process.answer(disk.directoryMs(), () => {
       if (disk.fault === undefined) return act();
@@ -14,6 +15,7 @@ export function onDisk(files: Files, disk: SimDisk, process: SimProcess): Files 
 
   return {
     ...files,
+    ...directoriesOf(machine, { ...files }),
     prepare: (plan) => change(() => files.prepare(plan)),
     storeTail: (id, tail) => change(() => files.storeTail(id, tail)),
     async stageCopy(archive) {

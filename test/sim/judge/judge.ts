@@ -18,6 +18,7 @@ import { createCheckpointJudge } from "./checkpoint-rules.ts";
 import { createCleanupJudge } from "./cleanup-judge.ts";
 import { hasKeyOrName, isUnreadable, lacksQuorum, unreadable } from "./copies.ts";
 import { denialFault } from "./denial.ts";
+import { directoryFault } from "./directory-rule.ts";
 import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
 import { createGroupJudge, type GroupJudge } from "./group-judge.ts";
@@ -163,7 +164,9 @@ export function createJudge(cluster: Cluster): Judge {
         votes.started(claimantOf(machine, id), id, attempt);
         return (
           startFault({ facts, request, machine, cluster, twins }) ??
+          directoryFault(cluster, machine, id, (other, at) => metBy(machine, other) < at) ??
           groups.started(machine, request) ??
+          (holderOf(cluster, claimantOf(machine, id)) && schedules.started(id)) ??
           pools.started(machine, request) ??
           cleanups.started(id) ??
           checkpoints.started(machine, request) ??
@@ -299,6 +302,10 @@ export function createJudge(cluster: Cluster): Judge {
     hold(`${machine.name} accepts ${id}`, () =>
       acceptanceFault(cluster, machine, facts.id, hadMet),
     );
+  }
+
+  function metBy(machine: Machine, other: Machine): number {
+    return metAt.get(`${machine.nodeId()} ${other.nodeId()}`) ?? Infinity;
   }
 
   function holdEdits({ name }: Machine, facts: TaskFacts): void {

@@ -187,9 +187,10 @@ function cannotStart(
     const voters = record === undefined ? [] : votersOf(cluster, record);
     return voters.filter((voter) => voter !== undefined).length < quorum(voters.length);
   }
-  const able = [...lists.keys()].filter(
-    (node) => node.types.some((name) => name === type) && hasTags(tags, new Set(node.tags)),
-  );
+  const spec = record?.decided.spec;
+  const able = [...lists.keys()]
+    .filter((node) => node.types.some((name) => name === type) && hasTags(tags, new Set(node.tags)))
+    .filter(({ name }) => name === (spec?.environment["HERE"] ?? name));
   const gang = record?.decided.spec.member?.gang;
   // A gang that cannot start must hold no slot, so only a waiting member is excused (I29).
   if (gang === undefined || state !== "WAITING") return able.length === 0;

@@ -23,6 +23,8 @@ const outwaitedMs = 12 * 3_600_000;
 export interface ScheduleBook {
   /** Returns what is wrong with a record that has reached a disk. */
   stored(record: TaskRecord): string | undefined;
+  /** Returns what is wrong with the start of a run's command. */
+  started(run: TaskId): string | undefined;
   /** Every run that was in a decided outbox, with the id of its schedule. */
   readonly runs: ReadonlyMap<TaskId, TaskId>;
   /** Whether a later tick has asked to replace the run, or nothing is known about the run. */
@@ -115,6 +117,11 @@ export function createScheduleBook(
   return {
     runs,
     isFailed: (run) => failed.has(run),
+    started(run) {
+      const later = overlaps.successorOf(run);
+      if (later === undefined || isOver(run) || isForgotten(runs.get(run)!)) return undefined;
+      return `its schedule has decided the later run ${later} (I58)`;
+    },
     mayBeReplaced(run) {
       const schedule = runs.get(run);
       if (schedule === undefined || isForgotten(schedule) || overlaps.isOutwaited(run)) return true;
@@ -151,6 +158,7 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
   const outboxes = new Map<string, Map<TaskId, { rev: number; outbox: Outbox }>>();
   const seen = new Set<TaskId>();
   const outwaited = new Set<TaskId>();
+  const successors = new Map<TaskId, TaskId>();
   const turns = new Set<string>();
   const pinned = new Set<TaskId>();
   function notePinned(outbox: Outbox): void {
@@ -172,6 +180,8 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
       return undefined;
     },
     isOutwaited: (run: TaskId) => outwaited.has(run),
+    /** A run that was decided after this one, and before its time limit. */
+    successorOf: (run: TaskId) => successors.get(run),
     decided({ id, decided }: TaskRecord, { definition, outbox, createdAt }: Schedule) {
       const [run] = outbox?.runs ?? [];
       if (isAlways(definition) || !outbox || !run) return undefined;
@@ -190,6 +200,7 @@ function createOverlapRule(isGoing: (run: TaskId) => boolean) {
         // No run takes that long, but a clock can jump.
         if (outbox.createdAt - own.createdAt >= outwaitedMs) outwaited.add(other);
         else if (isGoing(other)) return `the run ${next} was decided while ${other} ran (I58)`;
+        else successors.set(other, next);
       }
       return undefined;
     },

@@ -7,7 +7,7 @@ export interface Bug {
   /** The story of test/sim/stories that shows it; absent where any life does before long. */
   readonly story?: string;
   /** The mode that shows it, if the default does not. */
-  readonly mode?: "groups" | "gangs" | "cleanups" | "disasters";
+  readonly mode?: "schedules" | "directories" | "groups" | "gangs" | "cleanups" | "disasters";
 }
 
 /** `text` stands exactly once in `file`, and is replaced by `fault` when that is loaded. */

@@ -3,7 +3,7 @@ import type { Bugs } from "./bug.ts";
 const file = "src/core/placement/plan.ts";
 const keepingNodes = ".slice(0, Math.max(1, lacking))";
 
-/** Flaws that leave machines idle, or let a large task starve. */
+/** Flaws that leave machines idle, let a large task starve, or choose the wrong machine. */
 export const placementBugs: Bugs = {
   "all-keep-room": {
     what: "every node keeps room for a large task (F98)",
@@ -19,5 +19,27 @@ export const placementBugs: Bugs = {
   "kept-room-moves": {
     what: "each plan chooses the keeping node anew (F100)",
     changes: [{ file, text: "now < choice.dueAt", fault: "false" }],
+  },
+  "any-copy-will-do": {
+    what: "a task of --here runs in another machine's copy of its directory (F109)",
+    mode: "directories",
+    changes: [
+      {
+        file: "src/engine/execution/absent-directories.ts",
+        text: "isOtherCopy(bound, options.nodeId, found.localId)",
+        fault: "false",
+      },
+    ],
+  },
+  "cwd-ignored": {
+    what: "a node takes a task although only other nodes have its directory (F109)",
+    mode: "directories",
+    changes: [
+      {
+        file: "src/core/placement/local-directory.ts",
+        text: "return others.length >= nodesNeeded(spec);",
+        fault: "return false;",
+      },
+    ],
   },
 };

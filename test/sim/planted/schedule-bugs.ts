@@ -43,6 +43,17 @@ export const scheduleBugs: Bugs = {
       },
     ],
   },
+  "overlap-without-quorum": {
+    what: "a run whose voters are away does not count for the overlap policy (F108)",
+    mode: "schedules",
+    changes: [
+      {
+        file: "src/engine/schedules/overlap.ts",
+        text: "if (awayVoters(deps, task).length > 0) return Infinity;",
+        fault: 'if (value.phase === "OPEN" && awayVoters(deps, task).length > 0) return 0;',
+      },
+    ],
+  },
   "manual-run-overlaps": {
     what: "a manual run ignores the overlap policy (F107)",
     story: "run-on-lost-node",

@@ -38,16 +38,17 @@ const allNames = Object.keys(expressions) as readonly Name[];
 /** A schedule whose runs succeed after `runMs`. `mark` identifies the definition in its runs. */
 export function definitionOf(
   mark: string,
-  { runMs = 50, type = "plain", ...fields }: Partial<ScheduleDefinition> & Conduct = {},
+  { runMs = 50, type = "plain", tags = [], ...fields }: Partial<ScheduleDefinition> & Conduct = {},
 ): ScheduleDefinition {
   const environment = { TYPE: type, DEFINITION: mark, ...environmentOf(runMs, [0], false) };
-  const task = { type, environment, tags: [], files: [] };
+  const task = { type, environment, tags, files: [] };
   return { ...scheduleDefaults, when: "@every 2s", keepRuns: 10_000, task, ...fields };
 }
 
 interface Conduct {
   readonly runMs?: number;
   readonly type?: string;
+  readonly tags?: readonly string[];
 }
 
 /** Does nothing if the node knows no run that has succeeded. */
@@ -144,7 +145,9 @@ function anyDefinition(world: World, name: Name, mark: string): ScheduleDefiniti
     catchUp: chance.pick(catchUpPolicies),
     // A clock that jumps by an hour would otherwise queue a thousand runs.
     catchUpWindowMs: 10_000,
-    jitterMs: chance.holds(0.1) ? 2_000 : 0,
+    // A run that waits for its time or its tag may get other voters than its schedule.
+    jitterMs: chance.pick([0, 0, 0, 0, 2_000, 20_000]),
+    tags: chance.holds(0.2) ? ["rare"] : [],
     ...(chance.holds(0.1) ? { nodes: chance.pick([2, "all"] as const) } : {}),
     ...(chance.holds(0.2) && !isZoned ? { endAt: nowOf(world) + chance.below(60_000) } : {}),
   });
