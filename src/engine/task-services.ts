@@ -110,7 +110,7 @@ function createDispatchServices(
   const runs: Runs = createRuns(node, {
     over: (id, attempt, end) => completer.ended(id, attempt, end),
     skipped: (id, attempt, reason) => completer.skipped(id, attempt, reason),
-    unstarted: (id, attempt) => completer.unstarted(id, attempt),
+    unstarted: (id, attempt, why) => completer.unstarted(id, attempt, why),
     incomplete: (id, attempt) => completer.incomplete(id, attempt),
     running: (record) => preempter.started(record),
     launching: claimAhead.enqueue,

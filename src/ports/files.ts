@@ -24,6 +24,13 @@ export interface DirectoryPlan {
   readonly files: readonly FileReference[];
   /** The hashes of the `files` that are checkpoints. Their contents count as results. */
   readonly restored?: readonly string[];
+  /** Files to take from another attempt's directory, in place of the checkpoint `instead`. */
+  readonly unsaved?: {
+    readonly id: TaskId;
+    readonly attempt: number;
+    readonly patterns: readonly string[];
+    readonly instead: string | undefined;
+  };
   readonly include: readonly (readonly [glob: string, destination: string])[];
   /** The directory of the type file, which `include` is relative to. */
   readonly includeFrom: string;
@@ -57,6 +64,17 @@ export interface CheckpointSelection {
   readonly bytesMax: number;
   /** See `entriesToSave`. */
   readonly only?: readonly string[] | undefined;
+  /** Called if there is something to save, before that takes any space. */
+  beforeStore?(): Promise<void>;
+}
+
+/** The files in an attempt's directory that exist elsewhere, besides unchanged restored ones. */
+export interface SpareFiles {
+  /** The hash of a checkpoint, whose paths count if it is on this node. */
+  readonly savedIn?: string | undefined;
+  readonly patterns?: readonly string[] | undefined;
+  /** The hashes of uploads, whose files count if they are unchanged. */
+  readonly uploads?: readonly string[];
 }
 
 export interface PackedCheckpoint {
@@ -160,8 +178,10 @@ export interface BlobFiles {
    * if it is not on this node.
    */
   keepBlob(sha256: string): Promise<number | undefined>;
-  /** Shortens that protection to a few minutes, for a blob that was superseded. */
+  /** Shortens that protection to a few minutes, for a blob that is needed only briefly. */
   releaseBlob(sha256: string): Promise<void>;
+  /** Deletes a blob that no record refers to, or releases it if it is kept and not settled. */
+  dropBlob(sha256: string): Promise<void>;
   /** Reads a blob that is here or arriving. @throws STORE_UNAVAILABLE during iteration */
   readBlob(sha256: string, slice?: Slice): AsyncIterable<Uint8Array>;
   /** Deletes each blob for which `isNeeded` returns false, once its grace period is over. */
@@ -205,6 +225,8 @@ export interface Files extends BlobFiles {
    * @throws FILE_UNKNOWN, UPLOAD_INVALID, STORE_UNAVAILABLE
    */
   prepare(plan: DirectoryPlan): Promise<void>;
+  /** Deletes checkpoint files from the directory of an ended attempt. @throws STORE_UNAVAILABLE */
+  dropSpareFiles(id: TaskId, attempt: number, spare: SpareFiles): Promise<void>;
   /** Closes the attempt's directory to other users again. Never throws. */
   makePrivate?(id: TaskId, attempt: number): void;
   /**

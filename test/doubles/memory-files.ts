@@ -1,7 +1,5 @@
 import { createHash } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, matchesGlob, posix } from "node:path";
+import { matchesGlob, posix } from "node:path";
 import { gzipSync } from "node:zlib";
 
 import { listTree } from "../../src/adapters/files-disk/inputs/trees.ts";
@@ -9,7 +7,6 @@ import { openInTar } from "../../src/adapters/files-disk/open-in-tar.ts";
 import { holdsBackup } from "../../src/archive/find-backup.ts";
 import { tarOf } from "../../src/archive/pack.ts";
 import { blockBytes, padding } from "../../src/archive/tar-header.ts";
-import { unpackArchive } from "../../src/archive/unpack.ts";
 import { BlanketError } from "../../src/core/errors.ts";
 import { isTaskId, type TaskId } from "../../src/core/ids.ts";
 import { holeFor, type LogHole } from "../../src/core/log/hole.ts";
@@ -17,7 +14,7 @@ import { logName, logStreams, streamOfLog } from "../../src/core/log/live.ts";
 import type { LogTail } from "../../src/core/log/tail.ts";
 import { createBlobUses } from "../../src/core/output/blob-uses.ts";
 import { entriesToSave } from "../../src/core/output/checkpoint-paths.ts";
-import { selectOutputs } from "../../src/core/output/select.ts";
+import { outputMatcher, selectOutputs } from "../../src/core/output/select.ts";
 import type { ExportedTask } from "../../src/core/task/exported-task.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../src/ports/files.ts";
@@ -33,6 +30,7 @@ import {
   unzipped,
   zipped,
 } from "./memory-directory.ts";
+import { received, unpacked } from "./memory-streams.ts";
 
 /** Files in memory, with doors for what tasks do to theirs. */
 export interface MemoryFiles extends Files {
@@ -73,6 +71,7 @@ export function createMemoryFiles(
   const kept: ExportedTask[] = [];
   const tails = new Map<TaskId, LogTail>();
   const uploads = new WeakMap<MemoryFile, string>();
+  const restored = new Set<string>();
   const holes = new Map<string, LogHole>();
 
   function nameOf(id: TaskId, attempt?: number): string {
@@ -105,6 +104,16 @@ export function createMemoryFiles(
         write(plan.id, posix.join(path, inner), bytes, sha256);
       }
     }
+  }
+
+  async function placeWithUnsaved(plan: DirectoryPlan): Promise<void> {
+    const { id, attempt, patterns = [], instead } = plan.unsaved ?? {};
+    const isNamed = outputMatcher(patterns);
+    const there = (id && directories.get(nameOf(id, attempt))) ?? [];
+    const found = [...there].filter(([path]) => isNamed(path));
+    const wanted = plan.files.filter(({ sha256 }) => found.length === 0 || sha256 !== instead);
+    await place({ ...plan, files: wanted });
+    for (const [path, { bytes }] of found) write(plan.id, path, bytes);
   }
 
   async function select(id: TaskId, attempt: number, patterns, bytesMax: number) {
@@ -157,33 +166,13 @@ export function createMemoryFiles(
     blobs: () => [...blobs.keys()],
     loseBlobs: () => blobs.clear(),
     async storeBlob(chunks, bytesMax, expected) {
-      const { offset = 0, sha256: wanted, name = wanted ?? "" } = expected ?? {};
-      const begun = (partial.get(name) ?? new Uint8Array()).subarray(0, offset);
-      if (begun.length < offset)
-        throw new BlanketError("UPLOAD_INVALID", "the upload has not got that far.");
-      const parts = [begun];
-      let sizeBytes = begun.length;
-      try {
-        for await (const chunk of chunks) {
-          sizeBytes += chunk.length;
-          if (sizeBytes > bytesMax) {
-            const message = `an upload has at most ${bytesMax} bytes.`;
-            throw new BlanketError("UPLOAD_TOO_LARGE", message, { bytesMax });
-          }
-          parts.push(chunk.slice());
-        }
-      } catch (error) {
-        if (expected !== undefined) partial.set(name, joined(parts));
-        throw error;
-      }
-      partial.delete(name);
-      const bytes = joined(parts);
+      const bytes = await received(partial, chunks, bytesMax, expected);
       const sha256 = createHash("sha256").update(bytes).digest("hex");
-      if (sha256 === (wanted ?? sha256)) {
+      if (sha256 === (expected?.sha256 ?? sha256)) {
         blobs.set(sha256, { bytes, modifiedAt: clock.now() });
         uses.stored(sha256);
       }
-      return { sha256, sizeBytes };
+      return { sha256, sizeBytes: bytes.length };
     },
     hasBlob: async (sha256) => blobs.has(sha256),
     checkBlob: async (sha256) => blobs.has(sha256),
@@ -203,6 +192,11 @@ export function createMemoryFiles(
       const blob = blobs.get(sha256);
       // Leaves three minutes of the hour for which an unused blob is kept.
       if (blob !== undefined) blobs.set(sha256, { ...blob, modifiedAt: clock.now() - 57 * 60_000 });
+    },
+    async dropBlob(sha256) {
+      if (uses.isPromised(sha256)) return files.releaseBlob(sha256);
+      blobs.delete(sha256);
+      uses.forget(sha256);
     },
     async openInTree(sha256, path) {
       const blob = blobs.get(sha256);
@@ -230,10 +224,21 @@ export function createMemoryFiles(
         const hasRun = !unstarted.includes(before) || there.has("blanket.stdout.log");
         if (hasRun && !plan.dropsPrevious) directories.set(`${id}@${before}`, there);
       }
+      for (const sha256 of plan.restored ?? []) restored.add(sha256);
       attempts.set(id, attempt);
       directories.set(id, new Map());
-      await place(plan);
+      await placeWithUnsaved(plan);
       for (const { sha256 } of plan.files) uses.placed(sha256);
+    },
+    async dropSpareFiles(id, attempt, { savedIn = "", patterns = [], uploads: spent = [] }) {
+      const blob = blobs.get(savedIn);
+      const saved = blob ? await untarred(blob.bytes, 0) : new Map();
+      const there = directories.get(nameOf(id, attempt)) ?? new Map();
+      const isNamed = outputMatcher(patterns);
+      for (const [path, file] of there) {
+        const isInput = restored.has(uploads.get(file)) || spent.includes(uploads.get(file));
+        if (saved.has(path) || isNamed(path) || isInput) there.delete(path);
+      }
     },
     remove(id) {
       for (const name of directories.keys()) {
@@ -264,11 +269,12 @@ export function createMemoryFiles(
       if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
       return { kind: "packed", blob: await pack(entries) };
     },
-    async packCheckpoint(id, attempt, { patterns, bytesMax, only }) {
+    async packCheckpoint(id, attempt, { patterns, bytesMax, only, beforeStore }) {
       const { there, entries, pack } = await select(id, attempt, patterns, bytesMax);
       const inputs = [...there].filter(([, file]) => uploads.has(file));
       const untouched = new Map(inputs.map(([path, file]) => [path, uploads.get(file)]));
       const saved = entriesToSave(entries, untouched, only);
+      if (saved) await beforeStore?.();
       return { blob: saved && (await pack(saved)), leftOut: [] };
     },
     hasFile: (id, name, attempt) =>
@@ -351,16 +357,7 @@ export function createMemoryFiles(
       return bytes;
     },
     async unpack(id, archive) {
-      const unpacked = mkdtempSync(join(tmpdir(), "blanket-unpack-"));
-      try {
-        await unpackArchive(archive, unpacked);
-        for (const path of readdirSync(unpacked, { recursive: true, encoding: "utf8" })) {
-          const file = join(unpacked, path);
-          if (statSync(file).isFile()) write(id, path, new Uint8Array(readFileSync(file)));
-        }
-      } finally {
-        rmSync(unpacked, { recursive: true });
-      }
+      for (const [path, bytes] of await unpacked(archive)) write(id, path, bytes);
     },
     logSize: (id, stream, attempt) => Promise.resolve(logOf(id, stream, attempt).length),
     readLog(id, stream, offset, bytesMax, attempt) {

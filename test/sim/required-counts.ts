@@ -29,6 +29,8 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "preempted",
     "start after a preemption",
     "start from saved paths",
+    "superseded checkpoint deleted",
+    "no room to prepare",
     "one of several nodes keeps room",
     "large task starts despite a stream",
   ],

@@ -10,6 +10,7 @@ import { createFakeAccounts } from "../doubles/accounts.ts";
 import { createChance, type Chance } from "../support/chance.ts";
 import { createTimeline } from "../support/timeline.ts";
 import { keySpace, type Cluster, type History } from "./cluster.ts";
+import { watchCheckpoints } from "./faults/cramped.ts";
 import { createDisturbances } from "./faults/disturbances.ts";
 import { createMachine, type Machine, type MachineWatch } from "./host/machine.ts";
 import { savedBy, statePath } from "./host/program.ts";
@@ -148,6 +149,7 @@ export function createWorld(
         accounts: createFakeAccounts(undefined, (path) => hasDirectory(name, path)),
         gpusPerOwner: additions.gpusPerOwner,
         drivers: (_clock, runner) => [createCrontabDriver(runner, "user")],
+        wrapFiles: watchCheckpoints(judge, trace, name, additions.hasPreemption),
         transfers: additions.hasLargeUploads
           ? createTransfers(chance, transferWatchOf(judge, trace, name))
           : undefined,

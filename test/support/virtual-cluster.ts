@@ -30,6 +30,7 @@ export interface VirtualMember extends Pick<
   | "accounts"
   | "channels"
   | "courier"
+  | "wrapFiles"
   | "publish"
   | "drivers"
   | "borrowing"
@@ -141,6 +142,7 @@ export async function startVirtualCluster<Name extends string>(
           accounts: members[name].accounts,
           channels: members[name].channels,
           courier: members[name].courier,
+          wrapFiles: members[name].wrapFiles,
           publish: members[name].publish,
           drivers: members[name].drivers,
           borrowing: members[name].borrowing,

@@ -10,7 +10,7 @@ import type { DirectoryPlan, Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { createBlobs, type Blobs } from "./blobs/blobs.ts";
 import { createDiskCopies } from "./copies.ts";
-import { diskFault } from "./fault.ts";
+import { diskFault, guarded } from "./fault.ts";
 import { listInputs, saveInputs } from "./inputs/input-list.ts";
 import { findIncludes, isEmpty, placeInputs, placeResult } from "./inputs/place-files.ts";
 import { openWithItems } from "./item-files.ts";
@@ -45,25 +45,6 @@ export function createDiskFiles(
 ): Files {
   const blobs = createBlobs({ log, clock }, join(dataDirectory, "blobs"));
   const directories = createTaskDirectories(dataDirectory);
-
-  async function fill(plan: DirectoryPlan, isNew: boolean): Promise<void> {
-    const path = directories.pathOf(plan.id);
-    try {
-      if (!isNew) {
-        log.debug("recreating the directory of an attempt that never started", { task: plan.id });
-        await directories.remake(plan.id);
-      }
-      const uploads = await placeInputs(path, plan, blobs, taskOwner?.umask);
-      for (const { sha256 } of plan.files) blobs.notePlaced(sha256);
-      const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads, plan.restored);
-      const owner = plan.account ?? taskOwner;
-      if (owner && plan.isForKeeper === true) await handOver(Buffer.from(path), owner);
-      if (inputs !== undefined) await saveInputs(path, inputs);
-    } catch (error) {
-      throw diskFault(error, path);
-    }
-  }
-
   const noteOrder = createOrderNotes(clock, log);
   const packing = createPacking({ clock, log }, directories);
   const { clearStaging, ...copies } = createDiskCopies(join(dataDirectory, "results"), directories);
@@ -76,11 +57,7 @@ export function createDiskFiles(
     localDirectoryId,
     stampFiles,
     listSources,
-    async prepare(plan) {
-      const isNew = await directories.make(plan);
-      if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);
-      if (!isNew || !isEmpty(plan) || plan.manifest || taskOwner) await fill(plan, isNew);
-    },
+    ...preparation({ log, blobs, directories }, taskOwner),
     makePrivate: createMakePrivate({ clock, log }, directories),
     remove: directories.remove,
     ids: directories.ids,
@@ -109,7 +86,75 @@ export function createDiskFiles(
   };
 }
 
+interface PreparationDeps {
+  readonly log: Log;
+  readonly blobs: Blobs;
+  readonly directories: TaskDirectories;
+}
+
+function preparation(
+  { log, blobs, directories }: PreparationDeps,
+  taskOwner: TaskOwner | undefined,
+): Pick<Files, "prepare" | "dropSpareFiles"> {
+  const drops = new Set<Promise<void>>();
+
+  async function fill(planned: DirectoryPlan, isNew: boolean): Promise<void> {
+    const path = directories.pathOf(planned.id);
+    try {
+      const { plan, link } = await withUnsaved(directories, planned);
+      if (!isNew) {
+        log.debug("recreating the directory of an attempt that never started", { task: plan.id });
+        await directories.remake(plan.id);
+      }
+      const uploads = await placeInputs(path, plan, blobs, taskOwner?.umask);
+      for (const { sha256 } of plan.files) blobs.notePlaced(sha256);
+      const inputs = isEmpty(plan) ? undefined : await listInputs(path, uploads, plan.restored);
+      // These are no inputs, so they are saved even if the attempt does not change them.
+      const linked = new Set((await link?.(path))?.map((each) => each.toString("hex")));
+      const owner = plan.account ?? taskOwner;
+      if (owner && plan.isForKeeper === true) await handOver(Buffer.from(path), owner, linked);
+      if (inputs !== undefined) await saveInputs(path, inputs);
+    } catch (error) {
+      throw diskFault(error, path);
+    }
+  }
+
+  return {
+    async prepare(plan) {
+      const isNew = await directories.make(plan);
+      if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);
+      // A gang's earlier members are other tasks, whose copies must make room first.
+      if (plan.restored?.length) await Promise.allSettled(drops);
+      const hasContents = !isEmpty(plan) || plan.manifest || plan.unsaved;
+      if (!isNew || hasContents || taskOwner) await fill(plan, isNew);
+    },
+    dropSpareFiles(id, attempt, spare) {
+      const done = directories.inTurn(id, async () => {
+        const { dropSpareFiles } = await checkpointFiles();
+        const path = directories.pathOf(id, attempt);
+        await guarded(path, () => dropSpareFiles(blobs, path, spare));
+      });
+      drops.add(done);
+      return done.finally(() => drops.delete(done));
+    },
+  };
+}
+
 const trees = () => import("./inputs/trees.ts");
+const checkpointFiles = () => import("./inputs/checkpoint-files.ts");
+
+/** The plan keeps its checkpoint if the unsaved files are gone. */
+async function withUnsaved({ pathOf }: TaskDirectories, plan: DirectoryPlan) {
+  if (plan.unsaved === undefined) return { plan };
+  const { id, attempt, patterns, instead } = plan.unsaved;
+  const { findFiles, linkFiles } = await checkpointFiles();
+  const found = await findFiles(pathOf(id, attempt), patterns);
+  if (found === undefined) return { plan };
+  return {
+    plan: { ...plan, files: plan.files.filter(({ sha256 }) => sha256 !== instead) },
+    link: (directory: string) => linkFiles(found, directory),
+  };
+}
 
 /** Each step of a run asks for the same trees, and a retry compares two versions of them. */
 const hashedPartsMax = 2 * limits.uploadFilesMax;

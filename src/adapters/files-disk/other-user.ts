@@ -38,11 +38,16 @@ export function isRoot(): boolean {
 }
 
 /** Gives a new, private tree to `owner`. The top comes last, so no task can enter it before. */
-export async function handOver(path: Buffer, owner: TaskOwner): Promise<void> {
+export async function handOver(
+  path: Buffer,
+  owner: TaskOwner,
+  /** Links to files that this node did not create, as hexadecimal paths. They keep their owner. */
+  except: ReadonlySet<string> = new Set(),
+): Promise<void> {
   for (const entry of await readdir(path, { encoding: "buffer", withFileTypes: true })) {
     const inner = below(path, entry.name);
-    if (entry.isDirectory()) await handOver(inner, owner);
-    else await lchown(inner, owner.userId, owner.groupId);
+    if (entry.isDirectory()) await handOver(inner, owner, except);
+    else if (!except.has(inner.toString("hex"))) await lchown(inner, owner.userId, owner.groupId);
   }
   await lchown(path, owner.userId, owner.groupId);
 }

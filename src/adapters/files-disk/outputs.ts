@@ -14,6 +14,7 @@ import type {
   OutputsFormat,
   PackedOutputs,
   PackedCheckpoint,
+  StoredBlob,
 } from "../../ports/files.ts";
 import type { Blobs } from "./blobs/blobs.ts";
 import { diskFault, ifAccessible } from "./fault.ts";
@@ -21,11 +22,15 @@ import { readInputs } from "./inputs/input-list.ts";
 import { exists } from "./live-files.ts";
 import { openVisited } from "./open-result.ts";
 import { linkTarget, lstatBelow } from "./owner-access.ts";
+import { assertRoom } from "./room.ts";
 import { createTaskTree, type TaskTree } from "./task-tree.ts";
+import { blockBytes } from "./used-below.ts";
+
+type Destination = Pick<Blobs, "storeBlob" | "dropSettledBlobs">;
 
 /** Packs the outputs in the task directory `root`. See `Files.packOutputs`. */
 export async function packOutputs(
-  blobs: Pick<Blobs, "storeBlob">,
+  blobs: Destination,
   root: string,
   patterns: readonly string[],
   bytesMax: number,
@@ -33,15 +38,14 @@ export async function packOutputs(
 ): Promise<PackedOutputs> {
   const { tree, entries, unmatched } = await select(root, patterns);
   if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
-  const tar = tarOf(entriesOf(tree, entries, format));
-  return { kind: "packed", blob: await blobs.storeBlob(tar, bytesMax) };
+  return { kind: "packed", blob: await store(blobs, tree, entries, bytesMax, format) };
 }
 
 /** See `Files.packCheckpoint`. */
 export async function packCheckpoint(
-  blobs: Pick<Blobs, "storeBlob">,
+  blobs: Destination,
   root: string,
-  { patterns, bytesMax, only }: CheckpointSelection,
+  { patterns, bytesMax, only, beforeStore }: CheckpointSelection,
 ): Promise<PackedCheckpoint> {
   const { tree, entries } = await select(root, patterns);
   const list = await readInputs(root);
@@ -60,8 +64,26 @@ export async function packCheckpoint(
     untouched,
     only,
   );
-  const blob = saved && (await blobs.storeBlob(tarOf(entriesOf(tree, saved, "dated")), bytesMax));
+  if (saved) await beforeStore?.();
+  const blob = saved && (await store(blobs, tree, saved, bytesMax, "dated"));
   return { blob, leftOut: leftOut.map((path) => shownName(path)) };
+}
+
+/** Asks for the room first, so that it knows what is missing and does not fill the disk in vain. */
+async function store(
+  blobs: Destination,
+  tree: TaskTree,
+  entries: readonly SelectedEntry[],
+  bytesMax: number,
+  format: OutputsFormat,
+): Promise<StoredBlob> {
+  let bytes = 0;
+  for (const { path } of entries) {
+    const { size, blocks } = await reading(tree.root, path, tree.lstat(path));
+    bytes += Math.min(size, blocks * blockBytes);
+  }
+  if (bytes <= bytesMax) assertRoom(tree.root, bytes, blobs.dropSettledBlobs);
+  return blobs.storeBlob(tarOf(entriesOf(tree, entries, format)), bytesMax);
 }
 
 /**
@@ -84,7 +106,8 @@ async function dropUnpackable(
   return [...dropped, ...(await dropUnpackable(tree, special, packed, passes - 1))];
 }
 
-async function select(root: string, patterns: readonly string[]) {
+/** The entries of a task's directory that the patterns name. */
+export async function select(root: string, patterns: readonly string[]) {
   const tree = createTaskTree(root);
   // A task may have deleted its directory, or replaced it with a link.
   if (!exists(root) || !(await lstatBelow(root, root)).isDirectory())

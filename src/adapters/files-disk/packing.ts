@@ -20,7 +20,7 @@ import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { archiveEntries, type Selection, type Walk } from "./archive-entries.ts";
 import { exclusionsOf } from "./exclusions.ts";
-import { diskFault, guarded, ifExists } from "./fault.ts";
+import { guarded, ifExists } from "./fault.ts";
 import { readInputs, type InputList } from "./inputs/input-list.ts";
 import type { Donors } from "./inputs/share-inputs.ts";
 import { openItemTree, withItemLogs } from "./item-files.ts";
@@ -39,7 +39,7 @@ export function createPacking(
   // Sharing replaces files and their list, so it never overlaps with packing the same directory.
   const readers = new Set<{ readonly path: string }>();
   const { sharing, inTurn } = createTurns();
-  const donors: Donors = new Map();
+  const donors = followedDonors(directories);
 
   async function* packed(id: TaskId, path: string, part: ArchivePart): AsyncGenerator<Uint8Array> {
     const reader = { path };
@@ -74,15 +74,16 @@ export function createPacking(
       return measure(path, part, () => clock.monotonic() >= until);
     },
     hasInputs: (id, attempt) => exists(inputListPath(directories.pathOf(id, attempt))),
-    async shareInputs(id, attempt) {
-      const { shareInputs } = await import("./inputs/share-inputs.ts");
-      const path = directories.pathOf(id, attempt);
-      if (sharing.has(path) || [...readers].some((reader) => reader.path === path)) return false;
-      await inTurn(path, () => shareInputs(path, donors)).catch((error: unknown) =>
-        log.info("could not share the inputs of an ended task", { task: id, error }),
-      );
-      return true;
-    },
+    shareInputs: (id, attempt) =>
+      directories.inTurn(id, async () => {
+        const { shareInputs } = await import("./inputs/share-inputs.ts");
+        const path = directories.pathOf(id, attempt);
+        if (sharing.has(path) || [...readers].some((reader) => reader.path === path)) return false;
+        await inTurn(path, () => shareInputs(path, donors)).catch((error: unknown) =>
+          log.info("could not share the inputs of an ended task", { task: id, error }),
+        );
+        return true;
+      }),
     async unshareInputs(id, attempt) {
       const { unshareInputs } = await import("./inputs/share-inputs.ts");
       const path = directories.pathOf(id, attempt);
@@ -92,15 +93,22 @@ export function createPacking(
       const { unpackEntries } = await import("../../archive/unpack.ts");
       const { readBoundedTarball } = await import("../../archive/bounded.ts");
       const path = directories.pathOf(id);
-      try {
+      await guarded(path, async () => {
         const entries = readBoundedTarball(archive, quota);
         const { omissions } = await unpackEntries(entries, path, { isStrict: true });
         await restoreHoles(path, omissions);
-      } catch (error) {
-        throw diskFault(error, path);
-      }
+      });
     },
   };
+}
+
+/** The next attempt of a task shares with the one before, whose directory has moved by then. */
+function followedDonors(directories: TaskDirectories): Donors {
+  const donors: Donors = new Map();
+  directories.onMove((from, to) => {
+    for (const [key, path] of donors) if (path === from) donors.set(key, to);
+  });
+  return donors;
 }
 
 /** One directory is shared or unshared at a time, because each changes those of other tasks. */

@@ -34,6 +34,10 @@ export interface TaskDirectories {
    * Creates an empty directory. Returns false if this attempt already has one from before a crash.
    */
   make(plan: AttemptPlan): Promise<boolean>;
+  /** Runs `work` while no other changes the task's directories, and while none is renamed. */
+  inTurn<T>(id: TaskId, work: () => Promise<T>): Promise<T>;
+  /** `listener` is called when the directory of an ended attempt has moved. */
+  onMove(listener: (from: string, to: string) => void): void;
   /** Deletes and recreates the directory. Only valid for an attempt that never started. */
   remake(id: TaskId): Promise<void>;
   remove(id: TaskId): Promise<void>;
@@ -52,7 +56,7 @@ export interface TaskDirectories {
 
 type AttemptPlan = Pick<DirectoryPlan, "id" | "attempt" | "unstarted" | "dropsPrevious">;
 
-function layoutOf(results: string, attempts: string) {
+function layoutOf(results: string, attempts: string, moved: (from: string, to: string) => void) {
   const presentPath = (id: TaskId): string => `${results}/${id}`;
   const earlierPath = (id: TaskId, attempt: number): string => `${results}/${id}@${attempt}`;
 
@@ -87,6 +91,7 @@ function layoutOf(results: string, attempts: string) {
     if (present === attempt) return;
     if (plan.dropsPrevious) await removeEach([presentPath(id)]);
     else await putAside(presentPath(id), earlierPath(id, present), unstarted.includes(present));
+    moved(presentPath(id), earlierPath(id, present));
     const mark = join(attempts, id);
     mkdirSync(attempts, { recursive: true });
     rmSync(`${mark}.new`, { force: true });
@@ -105,12 +110,20 @@ function layoutOf(results: string, attempts: string) {
 export function createTaskDirectories(dataDirectory: string): TaskDirectories {
   const results = join(dataDirectory, "results");
   const attempts = join(dataDirectory, "attempts");
-  const { presentPath, presentAttempt, pathsOf, pathOf, makeRoom } = layoutOf(results, attempts);
+  const listeners: Parameters<TaskDirectories["onMove"]>[0][] = [];
+  const layout = layoutOf(results, attempts, (from, to) => {
+    for (const listener of listeners) listener(from, to);
+  });
+  const { presentPath, presentAttempt, pathsOf, pathOf } = layout;
+  const inTurn = createTurns();
+  const makeRoom = (plan: AttemptPlan) => inTurn(plan.id, () => layout.makeRoom(plan));
   const tailPathOf = (id: TaskId): string => livePath(presentPath(id), "blanket.tail");
 
   return {
     pathOf,
     tailPathOf,
+    inTurn,
+    onMove: (listener) => void listeners.push(listener),
     async makeRoomForCopy(id, attempt) {
       if (attempt > presentAttempt(id)) await makeRoom({ id, attempt });
       // An earlier copy may have arrived just before a crash, and never have been recorded.
@@ -152,6 +165,15 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
       if (presentAttempt(id) > 1) rmSync(join(attempts, id), { force: true });
       if (left.length > 0) throw notDeleted(left);
     },
+  };
+}
+
+function createTurns(): TaskDirectories["inTurn"] {
+  const last = new Map<TaskId, Promise<unknown>>();
+  return (id, work) => {
+    const done = last.get(id)?.then(work, work) ?? work();
+    last.set(id, done);
+    return done.finally(() => last.get(id) === done && last.delete(id));
   };
 }
 

@@ -63,6 +63,9 @@ const checkpoint = Type.Object({
   tree: savedTree,
   previous: savedTree,
   shared: savedTree,
+  unsaved: Type.Optional(
+    Type.Object({ id: taskId, attempt: count, node: nodeId, at: milliseconds, workMs: count }),
+  ),
 });
 
 const cleanupOrder = compiledOnce(
@@ -196,6 +199,15 @@ export const taskRecord = compiledOnce(
     // An operator abandoned the task with `--force`.
     forced: Type.Boolean(),
     saving: Type.Optional(count),
+    isReplaced: Type.Optional(Type.Literal(true)),
+    unprepared: Type.Optional(
+      Type.Object({
+        attempt: count,
+        nodes: Type.Immutable(
+          Type.Array(Type.Object({ node: nodeId, cause: text, text, count, at: milliseconds })),
+        ),
+      }),
+    ),
     namedFiles: Type.Optional(Type.Object({ attempt: count, stamps: namedTexts, used: texts })),
     job: Type.Optional(
       Type.Object({

@@ -123,7 +123,11 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("account"), name: text }),
   Type.Object({ kind: Type.Literal("directory"), path: text, account: Type.Optional(text) }),
   // Replicate uploaded files.
-  Type.Object({ kind: Type.Literal("hold"), files: listOf(fileReference) }),
+  Type.Object({
+    kind: Type.Literal("hold"),
+    files: listOf(fileReference),
+    checkpoint: Type.Optional(Type.Object({ id: taskId, attempt: count, number: count })),
+  }),
   // Keep a copy of an attempt's directory, or the tail of its log.
   Type.Object({
     kind: Type.Literal("keep-copy"),

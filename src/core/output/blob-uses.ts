@@ -17,6 +17,8 @@ export interface BlobUses {
   placed(sha256: string): void;
   /** Notes that no record refers to the blob, which takes `bytes` on disk. */
   unused(sha256: string, bytes: number): void;
+  /** Whether a record that refers to the blob may still be on its way. */
+  isPromised(sha256: string): boolean;
   forget(sha256: string): void;
   /** The blobs that are settled and unused, with the space that each takes. */
   readonly droppable: ReadonlyMap<string, number>;
@@ -42,6 +44,7 @@ export function createBlobUses(): BlobUses {
     unused(sha256, bytes) {
       if (uses.get(sha256) === "settled") droppable.set(sha256, bytes);
     },
+    isPromised: (sha256) => uses.get(sha256) === "kept",
     forget: (sha256) => note(sha256, undefined),
     droppable,
   };

@@ -1,13 +1,17 @@
 // What becomes of a task's `checkpointPaths` when an attempt ends.
 // @see docs/protocol.md#checkpoint-paths
 
+import { bytesText } from "../bytes.ts";
+import { BlanketError } from "../errors.ts";
+import type { NodeId, TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { TaskRecord } from "../record/record.ts";
 import type { Outcome } from "../register/value.ts";
 import { killedExitCode } from "../resources/breach.ts";
-import type { Checkpoint, SavedFiles, SavedTree } from "../spec/checkpoint.ts";
+import { type Checkpoint, type SavedFiles, type SavedTree, withFiles } from "../spec/checkpoint.ts";
 import { outcomeCause } from "../task/cause-of.ts";
 import { impliedReason, outcomeState } from "../task/state.ts";
+import { describeFullDisk } from "./full-disk.ts";
 import type { SelectedEntry } from "./select.ts";
 
 /** Whether the end of the task's current attempt must wait for its checkpoint. */
@@ -38,7 +42,7 @@ export function entriesToSave(
   return selected.filter(({ path }) => kept.has(path));
 }
 
-function withParents(path: string): readonly string[] {
+export function withParents(path: string): readonly string[] {
   return path.split("/").map((_name, depth, names) => names.slice(0, depth + 1).join("/"));
 }
 
@@ -58,13 +62,53 @@ export function filesAfter(
   outcome: Outcome,
   written: SavedTree | undefined,
 ): SavedFiles | undefined {
-  const { tree, previous } = checkpoint ?? {};
+  const { tree, previous, unsaved } = checkpoint ?? {};
   if (written === undefined)
     return previous && isRejection(outcome) ? { tree: previous } : undefined;
-  if (written.sha256 === tree?.sha256) return undefined;
+  if (written.sha256 === tree?.sha256) return unsaved && { tree };
+  const isDoubtful = mayBeTorn(outcome) || unsaved !== undefined;
   // One rank that went back would resume at another step than the others.
-  const mayGoBack = tree && mayBeTorn(outcome) && decided.spec.member?.gang === undefined;
+  const mayGoBack = tree && isDoubtful && decided.spec.member?.gang === undefined;
   return { tree: written, ...(mayGoBack && { previous: tree }) };
+}
+
+/** Notes that the current attempt, which ran on `node`, has left files that are not saved. */
+export function withUnsaved(record: TaskRecord, node: NodeId, at: number): Checkpoint {
+  const { id, checkpoint, started } = record;
+  const attempt = record.decided.value.n;
+  const earlierMs = checkpoint?.unsaved?.node === node ? checkpoint.unsaved.workMs : 0;
+  const workMs = Math.round(earlierMs + Math.max(0, at - (started[attempt]?.at ?? at)));
+  const unsaved = { id, attempt, node, at: Math.round(at), workMs };
+  return withFiles(checkpoint, { ...checkpoint, unsaved });
+}
+
+/**
+ * The directory from which an attempt on `node` takes unsaved files. An attempt that has started
+ * there since has taken them, even if it could not report its end.
+ */
+export function unsavedOn(
+  { id, checkpoint, started, decided }: TaskRecord,
+  node: NodeId,
+): { readonly id: TaskId; readonly attempt: number } | undefined {
+  const unsaved = checkpoint?.unsaved;
+  if (unsaved?.node !== node || decided.spec.checkpointPaths === undefined) return undefined;
+  const last = Object.entries(started).findLast(([, start]) => start.node === node);
+  return last ? { id, attempt: Number(last[0]) } : { id: unsaved.id, attempt: unsaved.attempt };
+}
+
+/** The errors of packing speak of uploads and outputs. */
+export function inCheckpointTerms(error: unknown, bytesMax: number): unknown {
+  if (!(error instanceof BlanketError)) return error;
+  const reworded = (message: string) => new BlanketError(error.code, message, error.details, error);
+  const full = describeFullDisk(error);
+  const { node: where = "the node" } = error.details;
+  if (full !== undefined) return reworded(`${full}; free some space on ${String(where)}.`);
+  if (error.code !== "UPLOAD_TOO_LARGE") return error;
+  return reworded(
+    "bytesMax" in error.details
+      ? `the checkpoint's files exceed ${bytesText(bytesMax)}; save fewer, or raise upload_bytes_max.`
+      : `the checkpoint's files have more than ${limits.treeEntriesMax} entries; pack some into an archive.`,
+  );
 }
 
 function mayBeTorn(outcome: Outcome): boolean {

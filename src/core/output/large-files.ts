@@ -47,6 +47,6 @@ export function noRoom(node: string, sizeBytes: number, freeBytes: number): Blan
   return new BlanketError(
     "UPLOAD_TOO_LARGE",
     `the files need ${bytesText(sizeBytes)} on the disk of ${node}, which has only ${bytesText(freeBytes)} to spare; free some space there.`,
-    { sizeBytes, freeBytes },
+    { node, sizeBytes, freeBytes },
   );
 }

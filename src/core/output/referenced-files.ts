@@ -31,11 +31,39 @@ export function referencedFiles(record: TaskRecord): readonly FileReference[] {
 }
 
 function withCheckpoint(record: TaskRecord): readonly FileReference[] {
-  const {
-    checkpoint,
-    decided: { value, spec },
-  } = record;
-  const files = checkpoint ? [...spec.files, ...keptCheckpointFiles(checkpoint)] : spec.files;
+  const { value, spec } = record.decided;
+  const spent = spentByCleanup(record);
+  const uploads = spent.length > 0 ? spec.files.slice(0, -spent.length) : spec.files;
+  const files = record.checkpoint ? [...uploads, ...neededCheckpointFiles(record)] : uploads;
   const cleanup = value.phase === "CLOSED" ? value.cleanup : undefined;
   return cleanup ? [...files, ...checkpointFiles(cleanup.checkpoint)] : files;
+}
+
+/** The next try of a gang takes the shared files from rank 0, and the others from this member. */
+function neededCheckpointFiles(record: TaskRecord): readonly FileReference[] {
+  const { checkpoint, isReplaced, decided } = record;
+  if (checkpoint === undefined || isReplaced) return [];
+  const { shared: _shared, ...own } = checkpoint;
+  return keptCheckpointFiles(decided.value.phase === "CLOSED" ? own : checkpoint);
+}
+
+/**
+ * The checkpoint that a cleanup was given, once it has succeeded. It is the last of its files, or
+ * in a gang the last two. An upload that looks the same is kept by the task that it cleaned up.
+ */
+export function spentByCleanup(record: TaskRecord): readonly FileReference[] {
+  const { cleanupOf, inherited, files } = record.decided.spec;
+  if (cleanupOf === undefined || inherited?.["BLANKET_CHECKPOINT"] === undefined) return [];
+  if (finalOutcome(record)?.kind !== "success") return [];
+  const first = files.findLastIndex(({ path, unpack }) => path !== "." || !unpack) + 1;
+  return files.slice(first).slice(-2);
+}
+
+/** The hashes of the checkpoints that `before` needed, and `record` does not. */
+export function supersededBlobs(before: TaskRecord, record: TaskRecord): readonly string[] {
+  const needed = new Set(referencedFiles(record).map(({ sha256 }) => sha256));
+  const spent = spentByCleanup(before).length > 0 ? [] : spentByCleanup(record);
+  return [...neededCheckpointFiles(before), ...spent]
+    .map(({ sha256 }) => sha256)
+    .filter((sha256) => !needed.has(sha256));
 }

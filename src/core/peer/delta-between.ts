@@ -45,8 +45,8 @@ export function applyDelta(record: TaskRecord, change: Change): TaskRecord | und
 
 function fitsChange(before: TaskRecord, after: TaskRecord): boolean {
   // A node that missed the checkpoint must not hear of the end alone, and pass on an older one.
-  if (after.saving !== undefined && !sameData(before.decided.value, after.decided.value))
-    return false;
+  const hasFiles = after.saving !== undefined || after.checkpoint?.tree !== undefined;
+  if (hasFiles && !sameData(before.decided.value, after.decided.value)) return false;
   return (
     before.decided.value.specHash === after.decided.value.specHash &&
     sameData(extensionFields(before), extensionFields(after))

@@ -13,6 +13,7 @@ import type { ChannelTest } from "../notify/view.ts";
 import { type TaskRecord, type Stamps } from "../record/record.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
+import type { CheckpointPlace } from "../spec/checkpoint.ts";
 import type { FileReference } from "../spec/file-reference.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import type { CheckContext, PlainSubmission } from "../spec/submission.ts";
@@ -109,7 +110,12 @@ export type NodeRequest =
   /** Which directory this account finds at a path. */
   | { readonly kind: "directory"; readonly path: string; readonly account?: string }
   /** Replicates the caller's uploads to the called node's disk. Responds with `done`. */
-  | { readonly kind: "hold"; readonly files: readonly FileReference[] }
+  | {
+      readonly kind: "hold";
+      readonly files: readonly FileReference[];
+      /** Set if the files are for this checkpoint, and for no other record. */
+      readonly checkpoint?: CheckpointPlace & { readonly id: TaskId };
+    }
   /**
    * Has the called node fetch an ended attempt's directory from the caller. This and the next
    * respond with `records` once the copy is on disk.

@@ -33,12 +33,14 @@ const firstFields: ReadonlySet<string> = new Set<keyof TaskRecord>([
 const known: ReadonlySet<string> = new Set<keyof TaskRecord>([
   "imported",
   "checkpoint",
+  "isReplaced",
   "job",
   "namedFiles",
   "preemption",
   "ready",
   "saving",
   "takeover",
+  "unprepared",
 ]);
 
 const none: ExtensionFields = {};

@@ -84,6 +84,9 @@ export interface TaskRecord {
   readonly checkpoint?: Checkpoint;
   /** The last attempt that gave up its slot and resources to save its `checkpointPaths`. */
   readonly saving?: number;
+  /** In a gang: the member of a later try has taken over the checkpoint. */
+  readonly isReplaced?: true;
+  readonly unprepared?: Unprepared;
   readonly namedFiles?: NamedFiles;
   readonly job?: Job;
   readonly preemption?: Preemption;
@@ -152,4 +155,22 @@ export interface Preemption {
   readonly by: TaskId;
   /** The name of the node, if it is being drained. */
   readonly drain?: string;
+}
+
+/** The nodes that could not prepare the latest attempts. The later of two values wins. */
+export interface Unprepared {
+  /** The last such attempt. `compareData` compares this field first. */
+  readonly attempt: number;
+  readonly nodes: readonly UnpreparedOn[];
+}
+
+export interface UnpreparedOn {
+  readonly node: NodeId;
+  /** One of the task's causes. */
+  readonly cause: string;
+  readonly text: string;
+  /** The number of its failures in a row. */
+  readonly count: number;
+  /** When it failed last, in cluster time. */
+  readonly at: number;
 }

@@ -1,6 +1,4 @@
-import { bytesText } from "../bytes.ts";
-import { BlanketError } from "../errors.ts";
-import { limits } from "../limits.ts";
+import type { NodeId, TaskId } from "../ids.ts";
 import type { FileReference } from "./file-reference.ts";
 
 /**
@@ -21,6 +19,19 @@ export interface SavedFiles {
   readonly tree?: SavedTree;
   /** The files before `tree`, kept because a kill may have torn those. */
   readonly previous?: SavedTree;
+  /** Files that are newer than `tree`, but could not be saved. */
+  readonly unsaved?: UnsavedFiles;
+}
+
+/** The directory that has the files. A later attempt on that node takes them from there. */
+export interface UnsavedFiles {
+  readonly id: TaskId;
+  readonly attempt: number;
+  readonly node: NodeId;
+  /** When the save failed, in cluster time. */
+  readonly at: number;
+  /** The run time that an attempt on another node would have to repeat. */
+  readonly workMs: number;
 }
 
 /** A blob with saved files, as an uncompressed tar file. */
@@ -38,9 +49,29 @@ export function nextCheckpoint(
   parts: { readonly text?: string | undefined; readonly files?: SavedFiles | undefined },
 ): Checkpoint {
   const { number = 0, text = "", shared } = before ?? {};
-  const { tree, previous } = parts.files ?? before ?? {};
-  const files = { ...(tree && { tree }), ...(previous && { previous }), ...(shared && { shared }) };
-  return { attempt, number: number + 1, text: parts.text ?? text, ...files };
+  const { tree, previous, unsaved } = parts.files ?? before ?? {};
+  return {
+    attempt,
+    number: number + 1,
+    text: parts.text ?? text,
+    ...(tree && { tree }),
+    ...(previous && { previous }),
+    ...(shared && { shared }),
+    ...(unsaved && { unsaved }),
+  };
+}
+
+/** Supersedes `before` without being a save, so it keeps its attempt. */
+export function withFiles(before: Checkpoint | undefined, files: SavedFiles): Checkpoint {
+  return nextCheckpoint(before, before?.attempt ?? 0, { files });
+}
+
+/** The place of a checkpoint in the order of a task's checkpoints. */
+export type CheckpointPlace = Pick<Checkpoint, "attempt" | "number">;
+
+export function hasReached(checkpoint: Checkpoint | undefined, place: CheckpointPlace): boolean {
+  if (checkpoint === undefined) return false;
+  return (checkpoint.attempt - place.attempt || checkpoint.number - place.number) >= 0;
 }
 
 /** For a new task, whose attempts count from 1 again and must supersede this checkpoint. */
@@ -62,14 +93,4 @@ export function keptCheckpointFiles(checkpoint: Checkpoint | undefined): readonl
 
 function uploadsOf(tree: SavedTree | undefined): readonly FileReference[] {
   return tree ? [{ path: ".", sha256: tree.sha256, sizeBytes: tree.sizeBytes, unpack: true }] : [];
-}
-
-/** The errors of packing speak of uploads and outputs. */
-export function inCheckpointTerms(error: unknown, bytesMax: number): unknown {
-  if (!(error instanceof BlanketError) || error.code !== "UPLOAD_TOO_LARGE") return error;
-  const message =
-    "bytesMax" in error.details
-      ? `the checkpoint's files exceed ${bytesText(bytesMax)}; save fewer, or raise upload_bytes_max.`
-      : `the checkpoint's files have more than ${limits.treeEntriesMax} entries; pack some into an archive.`;
-  return new BlanketError(error.code, message, error.details, error);
 }

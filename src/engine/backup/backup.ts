@@ -23,6 +23,7 @@ import { lagging } from "../groups/availability.ts";
 import type { HoursDeps } from "../hours/sync.ts";
 import { ownerNames } from "../query/export-tasks.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
+import { withCurrentCheckpoint } from "./current-checkpoint.ts";
 import { type BackupFiles, createBackupFiles } from "./files.ts";
 import { saveHours } from "./hours.ts";
 import { type Snapshot, type SnapshotDeps, takeSnapshot } from "./snapshot.ts";
@@ -132,9 +133,13 @@ function cancelled(record: TaskRecord, { at }: Snapshot): TaskRecord {
   return { ...record, decided: { ...record.decided, value }, started: {} };
 }
 
-async function* taskItems(run: Run, records: readonly TaskRecord[]): AsyncGenerator<BackupItem> {
-  for (const record of records)
+async function* taskItems(run: Run, found: readonly TaskRecord[]): AsyncGenerator<BackupItem> {
+  const records: TaskRecord[] = [];
+  for (const each of found) {
+    const record = each.checkpoint ? await withCurrentCheckpoint(run.deps, each) : each;
     if (referencedFiles(record).length > 0) yield* run.files.blobsOf(record);
+    records.push(record);
+  }
   for (const record of records)
     yield { kind: "task", record: withoutSummary(record), nodes: ownerNames(run.deps, record) };
   if (run.request.results === false) return;

@@ -1,4 +1,5 @@
 import { backoffMs } from "../../core/backoff.ts";
+import type { Reason } from "../../core/causes.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { interrupted } from "../../core/membership/temporary.ts";
 import { savesPaths, withNote } from "../../core/output/checkpoint-paths.ts";
@@ -22,6 +23,7 @@ import { collectLate, storeLateOutcome } from "../execution/late-outcome.ts";
 import type { Runs } from "../execution/runs.ts";
 import { savePaths } from "../execution/save-paths.ts";
 import type { Health } from "../health/health.ts";
+import { noteUnprepared } from "../health/left-to-others.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { ClaimAhead } from "./claim-ahead.ts";
 import { growMemory } from "./grow-memory.ts";
@@ -46,8 +48,11 @@ export interface Completer {
   skipped(id: TaskId, attempt: number, reason: string): void;
   /** The runner reports that the attempt never started and never will. */
   voided(id: TaskId, attempt: number, reason: string): void;
-  /** This node did not start the attempt and will not. Releases the task for any node to claim. */
-  unstarted(id: TaskId, attempt: number): void;
+  /**
+   * This node did not start the attempt and will not. Releases the task for any node to claim. With
+   * `why`, it first notes in the record that this node leaves the task to others.
+   */
+  unstarted(id: TaskId, attempt: number, why?: Reason): void;
   /** Like `unstarted`, but delays the next claim, because no node could fetch the files now. */
   incomplete(id: TaskId, attempt: number): void;
   /**
@@ -93,10 +98,20 @@ export function createCompleter(deps: CompleterDeps): Completer {
       log.warn("could not start an attempt", { task: id, attempt, reason });
       clock.after(voidedDelayMs, () => concludeVoided(deps, id, attempt));
     },
-    unstarted: (id, attempt) => concludeVoided(deps, id, attempt),
     incomplete(id, attempt) {
       const delayMs = backoffMs(filesBackoffMs, attempt - 1);
       concludeVoided(deps, id, attempt, deps.members.time() + delayMs);
+    },
+    unstarted(id, attempt, why) {
+      if (!canSettle(deps.session)) return;
+      const task = claimedHere(deps, id, attempt);
+      if (task === undefined || why === undefined) return concludeVoided(deps, id, attempt);
+      noteUnprepared(deps, task, why).then(
+        () => concludeVoided(deps, id, attempt),
+        // The store is reloaded after a failed write, and recovery then releases the attempt.
+        (error: unknown) =>
+          deps.ports.log.warn("could not release a task yet", { task: id, error }),
+      );
     },
     conclude: (task, attempt, command) => conclude(deps, task, attempt, command),
   };

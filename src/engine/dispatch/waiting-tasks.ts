@@ -14,6 +14,7 @@ import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { declines, type WallTimeDeps } from "../execution/wall-time.ts";
 import { lacksHome } from "../health/explain-health.ts";
+import { leftBy } from "../health/left-to-others.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { FairShare } from "./fair-share.ts";
@@ -58,6 +59,8 @@ export interface WaitingCallbacks {
 
 const claimRetryMs = 250;
 const cleanupPollMs = 1_000;
+/** Nothing announces that the node with a task's unsaved files has been away for too long. */
+const leftPollMs = 60_000;
 
 interface State {
   readonly deps: WaitingDeps;
@@ -123,7 +126,11 @@ function enqueue(state: State, id: TaskId): WaitingTask | undefined {
     return undefined;
   }
   watchExpiry(state, task);
-  if (leavesToOthers(deps, working)) return void state.held.add(id);
+  if (leavesToOthers(deps, working)) {
+    const left = leftBy(deps.members, working, deps.options.nodeId);
+    if (left) state.timers.at(deps.ports.clock.now() + Math.min(left.forMs, leftPollMs), id);
+    return void state.held.add(id);
+  }
   if (waiting.has(id)) return undefined;
   const entry = waitingTask(deps, working);
   waiting.set(id, entry);
@@ -134,6 +141,7 @@ function enqueue(state: State, id: TaskId): WaitingTask | undefined {
 function leavesToOthers(deps: WaitingDeps, record: TaskRecord): boolean {
   const { spec } = record.decided;
   if (deps.absentDirectories.includes(spec)) return true;
+  if (leftBy(deps.members, record, deps.options.nodeId)) return true;
   if (lacksHome(deps, record, deps.options.nodeId)) return true;
   const nodes = spec.checksFor && sensorNodes(deps.members, spec);
   return nodes?.includes(deps.options.nodeId) === false || declines(deps, record);

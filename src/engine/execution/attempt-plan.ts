@@ -1,13 +1,16 @@
 import type { Person } from "../../core/access/owner.ts";
 import { runsAs } from "../../core/access/person.ts";
+import type { Reason } from "../../core/causes.ts";
 import { keeperDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { namedId } from "../../core/named/named.ts";
+import { unsavedOn } from "../../core/output/checkpoint-paths.ts";
 import { isComplete } from "../../core/output/creates.ts";
+import { describeFullDisk } from "../../core/output/full-disk.ts";
+import { bytesOfAll, largeBlobs, noRoom } from "../../core/output/large-files.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { choosePorts } from "../../core/resources/ports.ts";
-import { sleep } from "../../core/sleep.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isInputFile } from "../../core/spec/group-files.ts";
 import { isPack } from "../../core/spec/kinds.ts";
@@ -24,6 +27,7 @@ import type { Drivers } from "../drivers/drivers.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
 import { fetchSlice } from "../files/fetch-slice.ts";
 import { fetchFiles } from "../files/file-lists.ts";
+import { isWorthSharing } from "../files/input-sharing.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { chargeFor } from "../hours/meter.ts";
 import type { Members } from "../membership/members.ts";
@@ -32,9 +36,11 @@ import { writersOf } from "../replica/path-writers.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { fetchTypeVersion, type FetchTypeDeps, standInForLostFile } from "./fetch-type.ts";
 import { fittingVersion } from "./fitting-version.ts";
+import { hasNewestCheckpoint } from "./newest-checkpoint.ts";
 import { existsFor, whyNotAs } from "./person.ts";
 import { planRun, type RunPlan, type ReadyPlan } from "./run-plan.ts";
 import { placesOfAttempt } from "./shell-places.ts";
+import { dropSavedFiles, lastRunHere } from "./spare-files.ts";
 import type { Prepared, StartHook, StartingAttempt } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
@@ -125,21 +131,7 @@ function entryFor(deps: AttemptPlanDeps, task: TaskRecord): TypeEntry | undefine
   return undefined;
 }
 
-/** The retry delay after a temporary failure, such as a full disk or too many open files. */
-const directoryRetryMs = 1_000;
-const transientErrnos: ReadonlySet<unknown> = new Set([
-  "ENOSPC",
-  "EDQUOT",
-  "EMFILE",
-  "ENFILE",
-  "EROFS",
-]);
-
-/**
- * May be called before the claim is on disk, because creating a directory commits to nothing. If
- * the disk is full, the task keeps its worker and waits, since any other task would have to wait
- * too.
- */
+/** May be called before the claim is on disk, because creating a directory commits to nothing. */
 export function makeDirectory(
   deps: AttemptPlanDeps,
   { task, plan }: AttemptPlan,
@@ -174,31 +166,73 @@ export async function fillDirectory(
   task: LiveTask,
   plan: ReadyPlan,
 ): Promise<Prepared> {
-  const { files, clock, log } = deps.ports;
-  const { spec } = task.working.decided;
+  const { files } = deps.ports;
+  const planned = task.working;
+  const { spec } = planned.decided;
   const { account } = plan.request;
-  for (;;) {
-    try {
-      if (plan.creates !== undefined && (await isCreated(deps, spec, plan.creates))) {
-        // A new node does not know all the writers of the path yet.
-        if (deps.session.isSyncing) return { kind: "incomplete" };
-        // Readers of logs and results expect every ended task to have a directory.
-        const { cwd: _cwd, ...directory } = plan.directory;
-        await files.prepare({ ...directory, account, files: [], include: [] });
-        return { kind: "skipped", reason: `skipped: ${plan.creates} exists` };
-      }
-      const uploads = await fetchUploads(deps, task, plan.directory.files);
-      if (uploads === undefined) return { kind: "incomplete" };
-      await files.prepare({ ...plan.directory, account, files: uploads });
-      return { kind: "ready" };
-    } catch (error) {
-      const reason = errorMessage(error);
-      if (!isTransient(error)) return { kind: "failed", reason };
-      log.warn("could not prepare the task directory; retrying", { task: task.id, reason });
-      await sleep(clock, directoryRetryMs);
-      if (!isWanted(deps, task)) return { kind: "abandoned" };
+  try {
+    if (plan.creates !== undefined && (await isCreated(deps, spec, plan.creates))) {
+      // A new node does not know all the writers of the path yet.
+      if (deps.session.isSyncing) return { kind: "incomplete" };
+      // Readers of logs and results expect every ended task to have a directory.
+      const { cwd: _cwd, ...directory } = plan.directory;
+      await files.prepare({ ...directory, account, files: [], include: [] });
+      return { kind: "skipped", reason: `skipped: ${plan.creates} exists` };
     }
+    const uploads = await fetchUploads(deps, task, plan.directory.files);
+    if (uploads === undefined) return { kind: "incomplete" };
+    const last = lastRunHere(deps, planned);
+    if (last !== undefined) await freeLastAttempt(deps, planned, last);
+    await files.prepare({
+      ...plan.directory,
+      ...unsavedFiles(deps, planned),
+      account,
+      files: uploads,
+    });
+    return { kind: "ready" };
+  } catch (error) {
+    return afterError(deps, task, planned, error);
   }
+}
+
+async function afterError(
+  deps: AttemptPlanDeps,
+  task: LiveTask,
+  planned: TaskRecord,
+  error: unknown,
+): Promise<Prepared> {
+  const obstacle = obstacleOf(error);
+  if (obstacle !== undefined) return { kind: "unprepared", ...obstacle };
+  // A checkpoint's files go as soon as it is superseded.
+  const lacksFile = error instanceof BlanketError && error.code === "FILE_UNKNOWN";
+  if (lacksFile && planned.checkpoint && !(await hasNewestCheckpoint(deps, task, planned)))
+    return { kind: "unstarted" };
+  return { kind: "failed", reason: errorMessage(error) };
+}
+
+/** Without this, each attempt would add a copy of the checkpoint, and one of the uploads. */
+async function freeLastAttempt(deps: AttemptPlanDeps, record: TaskRecord, attempt: number) {
+  const { files } = deps.ports;
+  const { tree } = record.checkpoint ?? {};
+  // If no node has the blob any more, the directory has the last copy.
+  if (tree === undefined || (await files.hasBlob(tree.sha256))) await dropSavedFiles(deps, record);
+  if (isWorthSharing(record.decided.spec)) await files.shareInputs(record.id, attempt);
+}
+
+function unsavedFiles({ options }: AttemptPlanDeps, record: TaskRecord) {
+  const source = unsavedOn(record, options.nodeId);
+  const patterns = record.decided.spec.checkpointPaths ?? [];
+  return source && { unsaved: { ...source, patterns, instead: record.checkpoint?.tree?.sha256 } };
+}
+
+const passingErrnos: ReadonlySet<unknown> = new Set(["EMFILE", "ENFILE", "EROFS"]);
+
+/** Set if the error says nothing about the task, so another node or a later try may succeed. */
+function obstacleOf(error: unknown): Reason | undefined {
+  const full = describeFullDisk(error);
+  if (full !== undefined) return { cause: "disk-full", text: full };
+  const isPassing = error instanceof BlanketError && passingErrnos.has(error.details["errno"]);
+  return isPassing ? { cause: "unprepared", text: error.message } : undefined;
 }
 
 /** Whether the path exists, and is not what an attempt left that failed or has not ended. */
@@ -210,7 +244,7 @@ async function isCreated(deps: AttemptPlanDeps, person: Person, path: string): P
 /**
  * Fetches missing uploads, and returns all of them with their lists expanded. Undefined if an
  * unreachable node may have one that is missing.
- * @throws FILE_UNKNOWN if no node has a list
+ * @throws FILE_UNKNOWN if no node has a list, UPLOAD_TOO_LARGE if there is no room
  */
 async function fetchUploads(
   deps: AttemptPlanDeps,
@@ -231,6 +265,7 @@ async function fetchUploads(
     const message = `no node has the list of files for ${path} any more; submit the task again.`;
     throw new BlanketError("FILE_UNKNOWN", message, { path });
   }
+  assertRoomToFetch(deps, expanded);
   const nodes = unreachable.map(deps.members.nameOf);
   deps.ports.log.warn("could not fetch task files: the nodes that may have them are unreachable", {
     task: id,
@@ -249,19 +284,15 @@ async function withSlicesCut(deps: AttemptPlanDeps, wanted: readonly FileReferen
   return files;
 }
 
-function isTransient(error: unknown): boolean {
-  return (
-    error instanceof BlanketError &&
-    error.code === "STORE_UNAVAILABLE" &&
-    transientErrnos.has(error.details["errno"])
-  );
-}
-
-/** Whether the claim is still valid and the task should still start. */
-function isWanted({ session, replica }: AttemptPlanDeps, task: LiveTask): boolean {
-  const { value } = task.working.decided;
-  const isClaimed = value.phase === "CLAIMED" && !value.stop;
-  return session.phase === "ready" && replica.live(task.id) === task && isClaimed;
+/** A fetch that failed for lack of room looks like one from an unreachable node. */
+function assertRoomToFetch({ ports }: AttemptPlanDeps, files: readonly FileReference[]): void {
+  const blobs = largeBlobs(files);
+  const heldBytes = blobs.reduce((sum, { sha256 }) => sum + ports.files.heldBytes(sha256), 0);
+  const missingBytes = bytesOfAll(blobs) - heldBytes;
+  const spareBytes = ports.files.spareBytes();
+  // The directory needs a copy too.
+  if (missingBytes > spareBytes)
+    throw noRoom("the node", missingBytes + bytesOfAll(files), spareBytes);
 }
 
 /** Why this node cannot run tasks of this type; undefined if it can. */

@@ -23,23 +23,33 @@ export function mayHaveSaved({ decided: { spec, value } }: TaskRecord): boolean 
   return spec.checkpointPaths !== undefined || savesCheckpointFiles(spec);
 }
 
+/** The latest checkpoint that a quorum of voters knows, or that fewer know. Never rejects. */
+export async function newestCheckpoint(
+  { options, members }: Pick<NewestCheckpointDeps, "options" | "members">,
+  record: TaskRecord,
+) {
+  const { others, needed } = otherVoters(options.nodeId, votersOf(record));
+  let { checkpoint } = record;
+  const answered = await awaitQuorum(others, needed, async (voter) => {
+    const { records, isWhole } = await fetchRecords(members.rpc, voter, [record.id]);
+    const theirs = records[0]?.checkpoint;
+    if (compareData(checkpoint, theirs) < 0) checkpoint = theirs;
+    return isWhole;
+  });
+  return { checkpoint, hasQuorum: answered.length >= needed };
+}
+
 /**
  * Whether a quorum of voters knows no later checkpoint than that of `planned`. A later one is
  * stored for the next claim. Never rejects.
  */
 export async function hasNewestCheckpoint(
-  { ports, options, members, replica }: NewestCheckpointDeps,
+  deps: NewestCheckpointDeps,
   task: LiveTask,
   planned: TaskRecord,
 ): Promise<boolean> {
-  const { others, needed } = otherVoters(options.nodeId, votersOf(task.working));
-  let { checkpoint } = planned;
-  const answered = await awaitQuorum(others, needed, async (voter) => {
-    const { records, isWhole } = await fetchRecords(members.rpc, voter, [task.id]);
-    const theirs = records[0]?.checkpoint;
-    if (compareData(checkpoint, theirs) < 0) checkpoint = theirs;
-    return isWhole;
-  });
+  const { ports, replica } = deps;
+  const { checkpoint, hasQuorum } = await newestCheckpoint(deps, task.working);
   if (replica.live(task.id) !== task) return false;
   if (checkpoint && compareData(task.working.checkpoint, checkpoint) < 0) {
     await replica
@@ -49,5 +59,5 @@ export async function hasNewestCheckpoint(
       );
     return false;
   }
-  return answered.length >= needed && compareData(planned.checkpoint, task.working.checkpoint) >= 0;
+  return hasQuorum && compareData(planned.checkpoint, task.working.checkpoint) >= 0;
 }

@@ -1,3 +1,4 @@
+import type { Reason } from "../../core/causes.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { newestAttempts } from "../../core/record/attempts.ts";
 import type { Started, TaskRecord } from "../../core/record/record.ts";
@@ -110,8 +111,8 @@ export interface RunCallbacks {
   over(id: TaskId, attempt: number, end: RunEnd): void;
   /** The attempt succeeds without running. */
   skipped(id: TaskId, attempt: number, reason: string): void;
-  /** No quorum granted the lease, or this node is stopping. Another node may run the task. */
-  unstarted(id: TaskId, attempt: number): void;
+  /** Another node may run the task. `why` is set if this node could not prepare the attempt. */
+  unstarted(id: TaskId, attempt: number, why?: Reason): void;
   /** The nodes that may have the task's files are unreachable. Any node may retry it later. */
   incomplete(id: TaskId, attempt: number): void;
   /** Returns `maxRunning` if the attempt must wait in the keeper for a slot. */
@@ -279,6 +280,7 @@ async function launch(
   }
   if (prepared.kind === "skipped") return state.skipped(run.id, attempt, prepared.reason);
   if (prepared.kind === "incomplete") return state.incomplete(run.id, attempt);
+  if (prepared.kind === "unprepared") return state.unstarted(run.id, attempt, prepared);
   if (prepared.kind === "abandoned" || plan.kind === "impossible") return;
   if (prepared.kind !== "ready" || leaseMs === undefined || isLeaving(state)) {
     return state.unstarted(run.id, attempt);

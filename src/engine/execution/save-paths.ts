@@ -2,31 +2,38 @@
 // @see docs/protocol.md#checkpoint-paths
 
 import { backoffMs } from "../../core/backoff.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { describeUnwritten, filesAfter, ownUploads } from "../../core/output/checkpoint-paths.ts";
+import {
+  describeUnwritten,
+  filesAfter,
+  inCheckpointTerms,
+  ownUploads,
+  withUnsaved,
+} from "../../core/output/checkpoint-paths.ts";
 import { votersOf } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
-import {
-  checkpointFiles,
-  inCheckpointTerms,
-  nextCheckpoint,
-  type SavedFiles,
-} from "../../core/spec/checkpoint.ts";
+import { checkpointFiles, nextCheckpoint, type SavedFiles } from "../../core/spec/checkpoint.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import { attemptKey } from "../../core/store/journal.ts";
+import type { PackedCheckpoint } from "../../ports/files.ts";
 import { errorMessage } from "../base/session.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
-import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { storeOnVoters } from "../files/seed-voters.ts";
-import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { LiveTask } from "../replica/replica.ts";
 import { type CollectDeps, isPeerExpected } from "./collect-outputs.ts";
 import type { Runs } from "./runs.ts";
+import {
+  copyToVoters,
+  dropPrevious,
+  endSave,
+  fullVoter,
+  type StoreCheckpointDeps,
+} from "./store-checkpoint.ts";
 
-interface SavePathsDeps extends CollectDeps {
-  readonly replica: Replica;
+interface SavePathsDeps extends CollectDeps, StoreCheckpointDeps {
   readonly runs: Runs;
 }
 
@@ -49,27 +56,63 @@ const refusalsMax = 4;
  * Resolves only when a quorum has the checkpoint, or the attempt is no longer this daemon's.
  */
 export async function savePaths(deps: SavePathsDeps, ending: Ending): Promise<string | undefined> {
-  const { task } = ending;
-  const note = await save(deps, ending).catch((error: unknown) => {
+  const { task, attempt } = ending;
+  let hasWritten = false;
+  async function beforeStore(): Promise<void> {
+    hasWritten = true;
+    if (ending.isOwned()) await dropPrevious(deps, task);
+  }
+  const note = await save(deps, ending, beforeStore).catch(async (error: unknown) => {
     const message = errorMessage(inCheckpointTerms(error, deps.options.uploadBytesMax));
     const reason = deps.secrets.mask(task.working.decided.spec, message);
     deps.ports.log.warn("could not save a checkpoint", { task: task.id, reason });
+    if (hasWritten && (await noteUnsaved(deps, ending)))
+      return `its checkpoint was not saved, but an attempt on ${deps.options.name} can resume from it: ${reason}`;
     const stays = task.working.checkpoint?.tree ? ", so the earlier one stays" : "";
     return `its checkpoint was not saved${stays}: ${reason}`;
   });
-  if (task.working.checkpoint?.attempt === ending.attempt) await storeOnQuorum(deps, ending);
+  const { checkpoint } = task.working;
+  if (checkpoint?.attempt === attempt || checkpoint?.unsaved) await storeOnQuorum(deps, ending);
   return note && deps.secrets.mask(task.working.decided.spec, note);
 }
 
-async function save(deps: SavePathsDeps, ending: Ending): Promise<string | undefined> {
-  const { ports, options, replica } = deps;
-  const { task, attempt, outcome } = ending;
+/** Returns false in a gang, whose ranks must all resume at the same step. */
+async function noteUnsaved(deps: SavePathsDeps, ending: Ending): Promise<boolean> {
+  const { task } = ending;
+  if (task.working.decided.spec.member?.gang || !ending.isOwned()) return false;
+  const checkpoint = withUnsaved(task.working, deps.options.nodeId, deps.members.time());
+  // Recovery repeats the save after a failed write.
+  const stored = deps.replica.commit(task, { ...task.working, checkpoint }).then(() => true);
+  return (await stored.catch(undefinedIf("STORE_UNAVAILABLE"))) ?? false;
+}
+
+async function save(
+  deps: SavePathsDeps,
+  ending: Ending,
+  beforeStore: () => Promise<void>,
+): Promise<string | undefined> {
+  const { ports, options } = deps;
+  const { task, attempt } = ending;
   await vacate(deps, ending);
-  const { blob: written, leftOut } = await ports.files.packCheckpoint(task.id, attempt, {
+  const packed = await ports.files.packCheckpoint(task.id, attempt, {
     patterns: task.working.decided.spec.checkpointPaths ?? [],
     bytesMax: options.uploadBytesMax,
     only: ownUploads(task.working),
+    beforeStore,
   });
+  try {
+    return await commitFiles(deps, ending, packed);
+  } finally {
+    if (packed.blob) await endSave(deps, task, packed.blob.sha256);
+  }
+}
+
+async function commitFiles(
+  deps: SavePathsDeps,
+  ending: Ending,
+  { blob: written, leftOut }: PackedCheckpoint,
+): Promise<string | undefined> {
+  const { task, attempt, outcome } = ending;
   const files = filesAfter(task.working, outcome, written && { ...written, isKept: true });
   const unwritten = written ? undefined : describeUnwritten(task.working, outcome);
   const note = describeLeftOut(leftOut) ?? unwritten;
@@ -78,8 +121,9 @@ async function save(deps: SavePathsDeps, ending: Ending): Promise<string | undef
   await replicate(deps, ending, files);
   if (!ending.isOwned()) return undefined;
   const checkpoint = nextCheckpoint(task.working.checkpoint, attempt, { files });
-  await replica.commit(task, { ...task.working, checkpoint });
+  await deps.replica.commit(task, { ...task.working, checkpoint });
   if (written !== undefined) return note;
+  if (files.tree) await endSave(deps, task, files.tree.sha256);
   return "its checkpoint was saved after a kill and may be damaged, so the next attempt gets the one before";
 }
 
@@ -114,16 +158,14 @@ async function fetchSaved(deps: SavePathsDeps, task: LiveTask, files: SavedFiles
 
 /** Waits for voters that are out of reach, because the outcome needs them too. */
 async function replicate(deps: SavePathsDeps, ending: Ending, files: SavedFiles): Promise<void> {
-  const [{ task }, blobs] = [ending, checkpointFiles(files)];
+  const { task, attempt } = ending;
   for (let waits = 0, refusals = 0; ending.isOwned(); waits += 1) {
-    // No record refers to the blob yet.
-    for (const { sha256 } of blobs) await deps.ports.files.keepBlob(sha256);
-    if (await replicateBlobs(deps, runnersFirst(deps, task), blobs)) return;
+    if (await copyToVoters(deps, task, attempt, runnersFirst(deps, task), files)) return;
     refusals = isPeerExpected(deps, task.working) ? 0 : refusals + 1;
     if (refusals > refusalsMax) {
       const names = votersOf(task.working).map(deps.members.nameOf).join(", ");
       const message = `too few of its voters (${names}) could store it; check their disks.`;
-      throw new BlanketError("TASK_UNDECIDED", message);
+      throw (await fullVoter(deps, task, files)) ?? new BlanketError("TASK_UNDECIDED", message);
     }
     await sleep(deps.ports.clock, backoffMs(retryBackoffMs, waits));
   }

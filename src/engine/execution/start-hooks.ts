@@ -1,3 +1,4 @@
+import type { Reason } from "../../core/causes.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import type { ReadyPlan } from "./run-plan.ts";
@@ -26,6 +27,8 @@ export type Prepared =
   | { readonly kind: "unstarted" }
   /** The same after a delay, because its files or its account are out of reach. */
   | { readonly kind: "incomplete" }
+  /** The same, and this node leaves it to others for a while. */
+  | ({ readonly kind: "unprepared" } & Reason)
   /** The task stays claimed. The next recovery finds that the attempt never started. */
   | { readonly kind: "abandoned" };
 

@@ -42,6 +42,6 @@ export function createInputSharing({ ports, replica }: InputSharingDeps) {
   };
 }
 
-function isWorthSharing({ files }: TaskSpec): boolean {
+export function isWorthSharing({ files }: TaskSpec): boolean {
   return hasLists(files) || bytesOfAll(files) >= limits.treePartBytes;
 }

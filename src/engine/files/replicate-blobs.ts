@@ -2,6 +2,7 @@ import { backoffMs } from "../../core/backoff.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { bytesOfAll, largeBlobs } from "../../core/output/large-files.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
+import type { NodeRequest } from "../../core/peer/rpc.ts";
 import { votersOf } from "../../core/record/record.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
@@ -11,6 +12,8 @@ import type { Members } from "../membership/members.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import { expandLists, fetchFiles, hasLists, localBatches } from "./file-lists.ts";
 import { byHolding, holdingOf } from "./holders.ts";
+
+type Hold = Extract<NodeRequest, { kind: "hold" }>;
 
 interface ReplicateBlobsDeps {
   readonly ports: EnginePorts;
@@ -38,11 +41,13 @@ export async function storeBlobsOn(
   nodes: readonly NodeId[],
   needed: number,
   files: readonly FileReference[],
+  checkpoint?: Hold["checkpoint"],
 ): Promise<readonly NodeId[]> {
   const listed = hasLists(files) ? await expandLists(deps.ports, files) : [];
   const waitMs = transferMsMax([...files, ...listed]) + listed.length * listedFileMs;
   const large = largeBlobs(files, deps.options.largeBytes);
-  const store = (node: NodeId) => hold(deps, node, files, waitMs);
+  const request: Hold = { kind: "hold", files, ...(checkpoint && { checkpoint }) };
+  const store = (node: NodeId) => hold(deps, node, request, waitMs);
   if (large.length === 0 || nodes.length <= needed) return awaitQuorum(nodes, needed, store);
   const queue = (await byHolding(deps, nodes, large)).map(({ node }) => node);
   async function storeOnNext(): Promise<NodeId[]> {
@@ -57,19 +62,19 @@ export async function storeBlobsOn(
 async function hold(
   deps: ReplicateBlobsDeps,
   node: NodeId,
-  files: readonly FileReference[],
+  request: Hold,
   waitMs: number,
 ): Promise<boolean> {
   const {
     members,
     ports: { clock },
   } = deps;
-  const large = largeBlobs(files, deps.options.largeBytes);
+  const large = largeBlobs(request.files, deps.options.largeBytes);
   let [endsAt, heldBefore] = [clock.monotonic() + waitMs, 0];
   for (let waits = 0; ; waits += 1) {
     const timeoutMs = backoffMs(repeatMs, waits);
     const sentAt = clock.monotonic();
-    const response = await members.rpc.call(node, { kind: "hold", files }, timeoutMs);
+    const response = await members.rpc.call(node, request, timeoutMs);
     if (response !== undefined) return response.kind === "done";
     // A call to a disconnected node ends long before its timeout.
     const now = clock.monotonic();
@@ -87,10 +92,11 @@ export async function replicateBlobs(
   deps: ReplicateBlobsDeps,
   voters: readonly NodeId[],
   files: readonly FileReference[],
+  checkpoint?: Hold["checkpoint"],
 ): Promise<boolean> {
   if (files.length === 0) return true;
   const { others, needed } = otherVoters(deps.options.nodeId, voters);
-  return (await storeBlobsOn(deps, others, needed, files)).length >= needed;
+  return (await storeBlobsOn(deps, others, needed, files, checkpoint)).length >= needed;
 }
 
 /**

@@ -18,9 +18,11 @@ import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
+import { mayBeLeftToOthers } from "../../core/task/left-to-others.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { Health } from "./health.ts";
+import { leftBy } from "./left-to-others.ts";
 
 export interface ExplainHealthDeps {
   readonly ports: Pick<EnginePorts, "hash">;
@@ -41,6 +43,8 @@ export function whyAvoided(
     return describeNoDirectory(members, spec, node);
   if (lacksHome({ ports, members }, record, node))
     return `has no home directory for ${runsAs(spec)}`;
+  const left = leftBy(members, record, node);
+  if (left !== undefined) return left.why;
   const preferred = members.preferred(needs);
   const fence = fenceInForce(members.find(node)?.member.fences, needs.type);
   if (fence !== undefined && !preferred.includes(node)) return describeFence(toFenceView(fence));
@@ -49,16 +53,19 @@ export function whyAvoided(
   return `failed it before, and leaves it to other nodes for up to ${retryYieldMs / 1_000}s`;
 }
 
-/** Those of the nodes that lack neither the task's directory nor its person's home. */
+/** Those of the nodes that have the task's directory and its person's home, and can prepare it. */
 export function withOwnFiles(
   deps: Omit<ExplainHealthDeps, "health">,
   record: TaskRecord,
   nodes: readonly NodeId[],
 ): readonly NodeId[] {
   const { cwd, account } = record.decided.spec;
-  if (cwd === undefined && account === undefined) return nodes;
+  if (cwd === undefined && account === undefined && !mayBeLeftToOthers(record)) return nodes;
   return nodes.filter(
-    (node) => !lacksDirectory(deps, record, node) && !lacksHome(deps, record, node),
+    (node) =>
+      !lacksDirectory(deps, record, node) &&
+      !lacksHome(deps, record, node) &&
+      !leftBy(deps.members, record, node),
   );
 }
 
@@ -114,16 +121,7 @@ export function withHealth(
   ignored: readonly string[] = [],
 ): string {
   const { members } = deps;
-  const isAffected = members
-    .all()
-    .some(
-      ({ member }) =>
-        member.fences?.length ||
-        member.absentDirectories?.length ||
-        member.absentHomes?.length ||
-        member.autoSlots,
-    );
-  if (!isAffected && deps.health.failedNodes.of(record).length === 0) return summarize(groups);
+  if (!mayBeAvoided(deps, record)) return summarize(groups);
   const eligible = members
     .eligible(needsOf(record.decided.spec))
     .filter((node) => !ignored.includes(members.nameOf(node)));
@@ -139,6 +137,19 @@ export function withHealth(
   if (reasons.size === eligible.length && reasons.size > 0) return listed(reasons);
   const summary = summarize(groups.filter((group) => !reasons.has(group.node)));
   return summary === "" || reasons.size === 0 ? summary : `${summary}; ${listed(reasons)}`;
+}
+
+function mayBeAvoided({ members, health }: ExplainHealthDeps, record: TaskRecord): boolean {
+  const isAffected = members
+    .all()
+    .some(
+      ({ member }) =>
+        member.fences?.length ||
+        member.absentDirectories?.length ||
+        member.absentHomes?.length ||
+        member.autoSlots,
+    );
+  return isAffected || mayBeLeftToOthers(record) || health.failedNodes.of(record).length > 0;
 }
 
 /** The summary is one line in a table, so it explains only the first nodes. */

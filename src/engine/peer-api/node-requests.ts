@@ -62,7 +62,7 @@ export function createNodeRequestHandler(deps: NodeRequestsDeps): NodeRequestHan
   const holds = new Map<string, Promise<RpcResponse>>();
   return (from, request) => {
     if (request.kind !== "hold") return handleNodeRequest(deps, from, request);
-    const key = JSON.stringify([from, request.files]);
+    const key = JSON.stringify([from, request]);
     const response =
       holds.get(key) ?? handleNodeRequest(deps, from, request).finally(() => holds.delete(key));
     holds.set(key, response);
@@ -297,8 +297,9 @@ function workersResponse(all: readonly WorkerView[]): RpcResponse {
 async function storeBlobs(
   deps: NodeRequestsDeps,
   from: NodeId,
-  { files }: Extract<NodeRequest, { kind: "hold" }>,
+  { files, checkpoint }: Extract<NodeRequest, { kind: "hold" }>,
 ): Promise<RpcResponse> {
+  if (checkpoint) await deps.checkpoints.catchUp(checkpoint.id);
   // Fetching one file may need room, for which the others must not be dropped.
   for (const { sha256 } of files) await deps.ports.files.keepBlob(sha256);
   const { expanded } = await fetchFiles(deps, files, [from]);
@@ -306,5 +307,6 @@ async function storeBlobs(
     // A blob that was already here may be unused and old, and its record has yet to arrive.
     if ((await deps.ports.files.keepBlob(sha256)) === undefined) return { kind: "busy" };
   }
+  if (checkpoint) await deps.checkpoints.expect(checkpoint, files);
   return { kind: "done" };
 }

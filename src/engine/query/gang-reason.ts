@@ -13,6 +13,7 @@ import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { type ExplainHealthDeps, withHealth } from "../health/explain-health.ts";
+import { whyUnprepared } from "../health/left-to-others.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Gangs } from "./gangs.ts";
@@ -55,10 +56,8 @@ function whyNotGone(deps: GangReasonDeps, group: TaskRecord, gang: GangTry): str
       return deps.named.get("pause", spec.type) === undefined
         ? poolShortfall(spec, (name) => deps.named.get("pool", name))
         : describePausedType(spec.type);
-    case "too-few": {
-      const why = standing.eligible === 0 ? whyNoMore(deps, group, []) : "";
-      return why === "" ? describeTooFew(size, standing.eligible) : why;
-    }
+    case "too-few":
+      return whyTooFew(deps, group, gang, standing.eligible);
     case "behind":
       return `the earlier gang ${standing.gang.slice(0, shortIdDigits)} goes first`;
     case "assembling": {
@@ -70,6 +69,14 @@ function whyNotGone(deps: GangReasonDeps, group: TaskRecord, gang: GangTry): str
       return why === "" ? reserved : `${reserved}; ${why}`;
     }
   }
+}
+
+function whyTooFew(deps: GangReasonDeps, group: TaskRecord, gang: GangTry, eligible: number) {
+  const ranks = gang.members.flatMap((id) => deps.replica.rows.get(id)?.record ?? []);
+  const [unprepared] = ranks.flatMap((rank) => whyUnprepared(deps.members, rank) ?? []);
+  if (unprepared !== undefined) return unprepared;
+  const why = eligible === 0 ? whyNoMore(deps, group, []) : "";
+  return why === "" ? describeTooFew(gang.members.length, eligible) : why;
 }
 
 function whyUnpermitted(deps: GangReasonDeps, gang: GangTry): string | undefined {

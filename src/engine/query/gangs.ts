@@ -12,6 +12,7 @@ import { restraintOn } from "../../core/task/restraint.ts";
 import type { StartFacts } from "../../core/task/start-blocker.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { lacksDirectory } from "../health/explain-health.ts";
+import { leftBy } from "../health/left-to-others.ts";
 import { gpuCapOf } from "../membership/gpu-cap.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -94,18 +95,25 @@ function contenderOf(deps: GangsDeps, record: TaskRecord): Contender | undefined
     pool: decided.spec.concurrency?.pool,
     cappedOwner: cappedOwnerOf(deps, record),
     size: seats.length,
-    eligible: nodesFor(deps, record, seats.length),
+    eligible: nodesFor(deps, record, records),
     holders: holdersOf(seats, gang.refused),
   };
 }
 
 /** A gang uses nodes that lack its person's home only if it has too few others. */
-function nodesFor(deps: GangsDeps, gang: TaskRecord, size: number): readonly NodeId[] {
+function nodesFor(
+  deps: GangsDeps,
+  gang: TaskRecord,
+  ranks: readonly (TaskRecord | undefined)[],
+): readonly NodeId[] {
   const { members } = deps;
   const needs = needsOf(gang.decided.spec);
-  const nodes = members.preferred(needs).filter((node) => !lacksDirectory(deps, gang, node));
+  const isPausing = (node: NodeId) => ranks.some((rank) => rank && leftBy(members, rank, node));
+  const nodes = members
+    .preferred(needs)
+    .filter((node) => !lacksDirectory(deps, gang, node) && !isPausing(node));
   const withHome = nodes.filter((node) => hasHome(members.find(node)?.member, needs));
-  return withHome.length < size ? nodes : withHome;
+  return withHome.length < ranks.length ? nodes : withHome;
 }
 
 function cappedOwnerOf(deps: GangsDeps, record: TaskRecord): string | undefined {

@@ -40,6 +40,7 @@ import type { Workers } from "../execution/workers.ts";
 import { entryOfTask, fileUnreadField } from "../files/submitted-files.ts";
 import { withHealth } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
+import { causeOfLeaving } from "../health/left-to-others.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import { hostsOf } from "../membership/hosts.ts";
 import type { Members } from "../membership/members.ts";
@@ -366,7 +367,7 @@ function whyUnclaimed(deps: PresenterDeps, record: TaskRecord): Reason | null {
     withHealth(deps, record, usable, (groups) => whyWaiting(needs, fault, groups)),
   );
   if (why === "") return null;
-  const cause = waitingCause(needs, fault, all);
+  const cause = causeOfLeaving(deps.members, record) ?? waitingCause(needs, fault, all);
   const features = featuresSomeNodeLacks(deps, needs);
   if (features.length > 0)
     return {

@@ -152,6 +152,11 @@ async function votersWithFiles(
   }
 }
 
+/** A retry goes through the queue if it avoids the node that failed it, or needs its files. */
+function prefersSomeNodes({ health }: State["deps"], { retryOf, checkpoint }: RetryFacts): boolean {
+  return health.failedNodes.ofOriginal(retryOf) !== undefined || checkpoint?.unsaved !== undefined;
+}
+
 /** `holder` has the task's large files, or is about to. */
 function begin(
   state: State,
@@ -165,9 +170,7 @@ function begin(
   const createdAt = ports.clock.now();
   // A start time must be checked against a quorum's clocks, and the fast path skips that phase.
   const isDue = spec.notBefore === undefined && deps.startGate.blockerOfNew(spec) === undefined;
-  // A retry goes through the claim order, which prefers a node on which it has not failed.
-  const failedOn = deps.health.failedNodes.ofOriginal(newTask.retryOf);
-  const canStart = isDue && (failedOn === undefined || members.isAlone());
+  const canStart = isDue && (!prefersSomeNodes(deps, newTask) || members.isAlone());
   const mayRunHere = canStart && hasAllFor(deps, spec);
   const free = mayRunHere ? picker.freeWorkerFor(needsOf(spec), spec) : undefined;
   const isShared = canStart && free === undefined && !members.isAlone();

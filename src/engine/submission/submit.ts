@@ -28,6 +28,7 @@ import { stays } from "../../core/task/stay.ts";
 import { rightsWarnings, underRights } from "../access/task-rights.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import { newestCheckpoint } from "../execution/newest-checkpoint.ts";
 import { clusterTypeFault, withSleepers, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
@@ -225,6 +226,10 @@ async function checkpointToResume(
   const away = await fetchBlobs(deps, files, namedHolders(original));
   const found = await Promise.all(files.map(({ sha256 }) => deps.ports.files.hasBlob(sha256)));
   if (found.every(Boolean)) return passedOn(checkpoint);
+  // The files go as soon as they are superseded, of which this node may not have heard.
+  const { checkpoint: newest } = await newestCheckpoint(deps, original);
+  if (newest && newest !== checkpoint)
+    return checkpointToResume(deps, { ...original, checkpoint: newest });
   if (away.length === 0) return undefined;
   const nodes = away.map(deps.members.nameOf);
   const message = `no reachable node has the checkpoint files of ${id}; try again when ${nodes.join(" or ")} is back, or start over with --fresh.`;

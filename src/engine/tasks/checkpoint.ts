@@ -3,7 +3,7 @@ import { assertNotPack } from "../../core/pack/refusals.ts";
 import type { NodeRequest } from "../../core/peer/rpc.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { nextCheckpoint } from "../../core/spec/checkpoint.ts";
+import { nextCheckpoint, type SavedFiles } from "../../core/spec/checkpoint.ts";
 import { attemptKey } from "../../core/store/journal.ts";
 import type { Secrets } from "../access/secrets.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
@@ -17,7 +17,8 @@ import type { Members } from "../membership/members.ts";
 import type { Replica, LiveTask } from "../replica/replica.ts";
 import type { Merger } from "../replication/merge-records.ts";
 import { illegal, recordOf } from "./change-task.ts";
-import { type CheckpointFilesDeps, followCheckpoint, saveFiles } from "./checkpoint-files.ts";
+import { type CheckpointCopies, createCheckpointCopies } from "./checkpoint-copies.ts";
+import { type CheckpointFilesDeps, saveFiles } from "./checkpoint-files.ts";
 
 interface CheckpointDeps extends CheckpointFilesDeps {
   readonly ports: EnginePorts;
@@ -35,7 +36,7 @@ type CheckpointRequest = Extract<NodeRequest, { kind: "checkpoint" }>;
 /** An absent part keeps the value of the previous checkpoint. */
 type Parts = Pick<CheckpointRequest, "text" | "files">;
 
-export interface Checkpoints {
+export interface Checkpoints extends CheckpointCopies {
   /**
    * Saves a checkpoint from any node. The request is forwarded to the attempt's owner, so that a
    * single node orders the attempt's checkpoints. `attempt` defaults to the current one.
@@ -54,8 +55,8 @@ export function createCheckpoints(deps: CheckpointDeps): Checkpoints {
   const queue = createKeyedQueue<string>();
   const store: Checkpoints["store"] = (request) =>
     queue.run(attemptKey(request.id, request.attempt), () => storeCheckpoint(deps, request));
-  deps.replica.onPublished((change) => followCheckpoint(deps, change));
   return {
+    ...createCheckpointCopies(deps),
     store,
     async save(record, parts, attempt = record.decided.value.n) {
       const { value } = record.decided;
@@ -82,7 +83,6 @@ async function storeCheckpoint(
   deps: CheckpointDeps,
   request: CheckpointRequest,
 ): Promise<TaskRecord> {
-  const { replica, options } = deps;
   const { id, attempt, text, files } = request;
   const task = ownedTask(deps, request);
   if (task === undefined) throw attemptNotOwned(deps, await recordOf(deps, id), attempt);
@@ -91,16 +91,23 @@ async function storeCheckpoint(
       "the checkpoint contains the value of a secret, and anyone who can read the task would see it; leave the value out.";
     throw new BlanketError("FIELD_INVALID", message, { id });
   }
-  const saved = files?.length ? await saveFiles(deps, task, attempt, files) : undefined;
+  const commit = (saved: SavedFiles | undefined) => commitCheckpoint(deps, task, request, saved);
+  return files?.length ? saveFiles(deps, task, attempt, files, commit) : commit(files && {});
+}
+
+async function commitCheckpoint(
+  deps: CheckpointDeps,
+  task: LiveTask,
+  request: CheckpointRequest,
+  files: SavedFiles | undefined,
+): Promise<TaskRecord> {
+  const { replica, options } = deps;
+  const { id, attempt, text } = request;
   // The attempt may have ended while its files were copied.
   if (ownedTask(deps, request) !== task) {
     throw attemptNotOwned(deps, await recordOf(deps, id), attempt);
   }
-  const parts = {
-    text,
-    files: files && (saved ? { tree: { ...saved, isKept: true as const } } : {}),
-  };
-  const checkpoint = nextCheckpoint(task.working.checkpoint, attempt, parts);
+  const checkpoint = nextCheckpoint(task.working.checkpoint, attempt, { text, files });
   const record = { ...task.working, checkpoint };
   await replica.commit(task, record);
   if (await storeOnVoters(deps, record, votersOf(record))) return record;

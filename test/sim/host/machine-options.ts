@@ -7,9 +7,11 @@ import type { Accounts } from "../../../src/ports/accounts.ts";
 import type { Clock } from "../../../src/ports/clock.ts";
 import type { Courier } from "../../../src/ports/courier.ts";
 import type { Driver } from "../../../src/ports/driver.ts";
+import type { Files } from "../../../src/ports/files.ts";
 import type { Runner } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import type { SimType } from "../types.ts";
+import type { SimDisk } from "./sim-disk.ts";
 import type { Transfers } from "./sim-transfers.ts";
 
 type Policy = "hasGpuSlots" | "gpusPerOwner" | "fairShare" | "timeoutMsMax" | "confinesTasks";
@@ -34,6 +36,8 @@ export interface MachineOptions extends Pick<EngineOptions, Policy | Trait | Sle
   /** Opens the configured drivers, at each start of the daemon. */
   readonly drivers?: ((clock: Clock, runner: Runner) => readonly Driver[]) | undefined;
   readonly transfers?: Transfers | undefined;
+  /** Wraps the files of each daemon. */
+  readonly wrapFiles?: ((files: Files, disk: SimDisk) => Files) | undefined;
   readonly chainEpochsMax?: number | undefined;
   readonly borrowing?: Pick<EngineOptions, "temporary" | "allocations" | "name">;
   /** How wrong its wall clock is, and how fast its steady one. */

@@ -196,7 +196,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
         clock.of(process),
         options,
       ),
-      files: onDisk(options.transfers?.(files, disk, process) ?? files, disk, process, name),
+      files: onDisk(files, disk, process, options),
       types: createSimTypes(options.types),
       log,
       metrics,

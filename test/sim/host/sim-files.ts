@@ -1,11 +1,20 @@
 import { BlanketError } from "../../../src/core/errors.ts";
 import type { Files } from "../../../src/ports/files.ts";
+import type { MachineOptions } from "./machine-options.ts";
 import { directoriesOf } from "./sim-directories.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { SimProcess } from "./sim-process.ts";
 
 /** The Files port of one process: making and removing directories takes time, and room on disk. */
-export function onDisk(files: Files, disk: SimDisk, process: SimProcess, machine: string): Files {
+export function onDisk(
+  memory: Files,
+  disk: SimDisk,
+  process: SimProcess,
+  { name: machine, transfers, wrapFiles }: MachineOptions,
+): Files {
+  const slow = transfers?.(memory, disk, process) ?? memory;
+  const files = wrapFiles?.(slow, disk) ?? slow;
+
   function change(act: () => Promise<void>): Promise<void> {
     return process.answer(disk.directoryMs(), () => {
       if (disk.fault === undefined) return act();

@@ -209,6 +209,7 @@ export function createJudge(cluster: Cluster): Judge {
                 groups.stored(each.value) ??
                 cleanups.stored(each.value) ??
                 checkpoints.stored(each.value) ??
+                checkpoints.unprepared(each.value) ??
                 amendments.stored(each.value))
               : undefined,
           )

@@ -32,7 +32,7 @@ interface BlobsDeps {
   readonly clock: Clock;
 }
 
-/** How long a superseded blob is kept, for a node that has not heard of its successor. */
+/** How long a released blob is kept, for a reader that is about to open it. */
 const releasedGraceMs = 180_000;
 const blobName = /^[0-9a-f]{64}$/;
 
@@ -69,25 +69,24 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
     });
   }
 
+  const releaseBlob = async (name: string) => void (await protect(name, graceMs - releasedGraceMs));
+
   return {
     pathOf,
     storeBlob: arrivals.receive,
     hasBlob: (name) => guarded(pathOf(name), async () => sizeOf(pathOf(name)) !== undefined),
-    async checkBlob(sha256) {
-      // Whoever reads the blob next reports why it cannot be read.
-      const isIntact = await checks
-        .isIntact(sha256)
-        .catch(() => sizeOf(pathOf(sha256)) !== undefined || undefined);
-      if (isIntact !== false) return isIntact === true;
-      log.warn("deleted a damaged copy of an upload", { path: pathOf(sha256) });
-      discard(log, pathOf(sha256));
-      return false;
-    },
+    checkBlob: (sha256) => keepIfIntact(log, pathOf(sha256), checks.isIntact(sha256)),
     heldBytes: (name) => sizeOf(pathOf(name)) ?? arrivals.partialBytes(name),
     isArriving: arrivals.isArriving,
     spareBytes: () => roomAt(directory) + sumOf(uses.droppable),
     keepBlob: (sha256) => protect(sha256, 0),
-    releaseBlob: async (sha256) => void (await protect(sha256, graceMs - releasedGraceMs)),
+    releaseBlob,
+    async dropBlob(sha256) {
+      if (uses.isPromised(sha256)) return releaseBlob(sha256);
+      discard(log, pathOf(sha256));
+      recent.delete(sha256);
+      uses.forget(sha256);
+    },
     readBlob: (sha256, slice) =>
       (sizeOf(pathOf(sha256)) === undefined && arrivals.follow(sha256, slice)) ||
       readFrom(pathOf(sha256), slice),
@@ -99,6 +98,15 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
     notePlaced: uses.placed,
     dropSettledBlobs,
   };
+}
+
+async function keepIfIntact(log: Log, path: string, check: Promise<boolean | undefined>) {
+  // Whoever reads the blob next reports why it cannot be read.
+  const isIntact = await check.catch(() => sizeOf(path) !== undefined || undefined);
+  if (isIntact !== false) return isIntact === true;
+  log.warn("deleted a damaged copy of an upload", { path });
+  discard(log, path);
+  return false;
 }
 
 async function prune(

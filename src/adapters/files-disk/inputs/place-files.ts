@@ -10,7 +10,6 @@ import {
   type Placement,
 } from "../../../config/task-type/match-includes.ts";
 import { BlanketError, errnoOf } from "../../../core/errors.ts";
-import { limits } from "../../../core/limits.ts";
 import { modifiedAtOf } from "../../../core/output/file-times.ts";
 import { bytesOfAll } from "../../../core/output/large-files.ts";
 import { originalsName } from "../../../core/pack/report.ts";
@@ -18,8 +17,7 @@ import type { FileReference } from "../../../core/spec/file-reference.ts";
 import type { DirectoryPlan } from "../../../ports/files.ts";
 import type { Blobs } from "../blobs/blobs.ts";
 import { diskFault, isAbsence } from "../fault.ts";
-import { systemError } from "../other-user.ts";
-import { roomAt } from "../room.ts";
+import { assertRoom } from "../room.ts";
 import { createTaskTree, walkTree } from "../task-tree.ts";
 
 /** Matches the four threads of libuv's pool. */
@@ -53,11 +51,7 @@ async function placeFiles(
   blobs: Pick<Blobs, "pathOf" | "readBlob" | "hasBlob" | "dropSettledBlobs">,
   taskUmask?: number,
 ): Promise<ReadonlyMap<string, string>> {
-  // The same error as for a disk that fills up, after which the attempt waits for space.
-  const sizeBytes = bytesOfAll(plan.files);
-  const lacksRoom = () => sizeBytes >= limits.largeBytes && sizeBytes > roomAt(directory);
-  if (lacksRoom() && (blobs.dropSettledBlobs() === 0 || lacksRoom()))
-    throw diskFault(systemError("ENOSPC"), directory);
+  assertRoom(directory, bytesOfAll(plan.files), blobs.dropSettledBlobs);
   const placement = await findIncludes(plan.includeFrom, plan.include);
   const singles = plan.files.filter(({ unpack, isTimes }) => !unpack && !isTimes);
   for (const { path, sha256 } of singles) placement.set(contained(path), blobs.pathOf(sha256));

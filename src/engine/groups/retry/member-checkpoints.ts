@@ -7,10 +7,12 @@ import type { TaskId } from "../../../core/ids.ts";
 import { keptCheckpoint } from "../../../core/older-data/unkept-checkpoint.ts";
 import type { TaskRecord } from "../../../core/record/record.ts";
 import { passedOn } from "../../../core/spec/checkpoint.ts";
+import { finalOutcome } from "../../../core/task/late-outcome.ts";
 import { ownState } from "../../../core/task/state.ts";
+import { newestCheckpoint } from "../../execution/newest-checkpoint.ts";
 import type { InputsDeps } from "../inputs.ts";
 
-type Deps = Pick<InputsDeps, "replica" | "plans">;
+type Deps = Pick<InputsDeps, "replica" | "plans" | "options" | "members">;
 
 /** The first record of a member of `group`, with the checkpoint that it resumes from. */
 export async function withCheckpoint(
@@ -18,7 +20,12 @@ export async function withCheckpoint(
   group: TaskRecord,
   member: TaskRecord,
 ): Promise<TaskRecord> {
-  const checkpoint = keptCheckpoint((await predecessorOf(deps, member, group))?.checkpoint);
+  const last = await predecessorOf(deps, member, group);
+  // This node may have missed the last save of an attempt that was lost, and older files are gone.
+  const mayBeOld = last?.checkpoint?.tree !== undefined && finalOutcome(last)?.kind === "lost";
+  const checkpoint = keptCheckpoint(
+    (mayBeOld ? await newestCheckpoint(deps, last) : last)?.checkpoint,
+  );
   if (checkpoint === undefined) return member;
   return { ...member, checkpoint: passedOn(checkpoint) };
 }

@@ -55,15 +55,18 @@ describe("the directory of an attempt", () => {
 });
 
 describe("a directory that can't be made", () => {
-  it("for want of room is tried again, in the same attempt, until there is room", async () => {
+  it("for want of room releases the task, says why, and is tried less and less often", async () => {
     const mend = failWith("ENOSPC");
     const task = await world.submit({});
-    await world.clock.run(30_000);
-    expect((await world.find(task.id)).state).toBe("CLAIMED");
+    await world.clock.run(200_000);
+    const waiting = await world.find(task.id);
+    expect(waiting).toMatchObject({ state: "WAITING", cause: "disk-full", attempts: [] });
+    expect(waiting.reason).toContain("cannot prepare it: the disk is full");
+    expect(waiting.attempt).toBeLessThan(10);
     expect(world.runner.launched).toEqual([]);
     mend();
-    await world.clock.run(2_000);
-    expect(await world.reaches(task.id, "RUNNING")).toMatchObject({ attempt: 1 });
+    await world.clock.run(60_000);
+    expect((await world.reaches(task.id, "RUNNING")).attempts).toHaveLength(1);
   });
 
   it("does not keep a cancel waiting for room", async () => {

@@ -112,7 +112,7 @@ it("a task that preempts does not wait for the save, which outlasts a restart", 
 });
 
 describe("the earlier checkpoint", () => {
-  it("stays if the save fails, and the task says so", async () => {
+  it("stays if the save fails before it has looked at the files, and the task says so", async () => {
     const lab = await start(["rabbit"]);
     await lab.intercept(() => {
       if (lab.epochs.length === 2) throw new BlanketError("STORE_UNAVAILABLE", "the disk is full.");
