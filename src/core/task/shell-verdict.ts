@@ -54,7 +54,7 @@ export function programList(names: readonly string[]): string {
 export function backgroundJobs(names: readonly string[]): Reason {
   const programs = programList(names);
   const jobs = programs === "" ? "background jobs" : `background jobs (${programs})`;
-  const text = `its shell ended before its ${jobs}; add "wait" to let them finish, or "kill $(jobs -p); wait" to stop them`;
+  const text = `its shell ended before its ${jobs}; add "wait" to let them finish, or "kill $(jobs -p); wait" to stop them; if a program leaves a harmless helper, run it with "setsid -w"`;
   return { cause: "background-jobs", text };
 }
 
