@@ -23,6 +23,9 @@ export const checkpointPathsFeature = "checkpoint-paths";
 /** Uploads with their modification times. */
 export const fileTimesFeature = "file-times";
 
+/** The period `"forever"` in `[retention]`. */
+export const foreverFeature = "forever";
+
 /** The options `gpuMemory` and `gpuModel`. */
 export const gpuCardsFeature = "gpu-cards";
 
@@ -174,6 +177,7 @@ export const supportedFeatures: readonly string[] = [
   untimedFeature,
   "unfinished-paths",
   sizesFeature,
+  foreverFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

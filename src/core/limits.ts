@@ -246,7 +246,9 @@ export const limits = {
   statsQueuesMax: 100,
   /** Tasks in one `GET /usage`: more than a screen has rows, and their ids fit in a URL. */
   usageTasksMax: 200,
-  /** Default time after which a closed task is deleted, with its registers and results. */
+  /** Ended tasks that stay. Above it, the oldest that wrote no files are deleted. */
+  stayingTasksMax: 250_000,
+  /** The period of a closed task that does not stay, and whose spec has none. */
   retentionMs: 7 * 24 * 3_600_000,
   /** The shortest configurable retention. Every node must learn of an outcome before deletion. */
   retentionMsMin: 3_600_000,

@@ -309,6 +309,11 @@ export interface Files extends BlobFiles {
    * outcome without one shares its write with the next claim. Never throws.
    */
   hasFile(id: TaskId, name: string, attempt?: number): boolean;
+  /**
+   * Whether the attempt's directory has only Blanket's own files and unchanged inputs. False if it
+   * has many inputs, or cannot be read. Synchronous, like `hasFile`.
+   */
+  wroteNoFiles(id: TaskId, attempt: number): boolean;
   /** Whether an absolute path on this node exists. @throws STORE_UNAVAILABLE if that is unknown */
   pathExists(path: string): Promise<boolean>;
   /** Undefined unless the directory is on a disk of this machine. Never rejects. */

@@ -71,6 +71,18 @@ export function describeOutputs(name: string, open: () => Promise<FilesHarness>)
       });
     });
 
+    it("tell a task that wrote no files from one that did", async () => {
+      const files = await openWritten();
+      expect(files.wroteNoFiles(id, 1)).toBe(false);
+      const blob = await files.storeBlob(ReadableStream.from([Buffer.from("input")]), 100);
+      await files.prepare({ ...plan, attempt: 2, files: [{ path: "in/a", ...blob }] });
+      expect([1, 2, 9].map((attempt) => files.wroteNoFiles(id, attempt))).toEqual([
+        false,
+        true,
+        false,
+      ]);
+    });
+
     it("belong to one attempt, whose directory the next one can drop", async () => {
       const files = await openWritten();
       expect(files.hasFile(id, "blanket.output")).toBe(true);

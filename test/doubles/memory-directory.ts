@@ -3,6 +3,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import type { ArchiveEntry } from "../../src/archive/entry.ts";
 import { tarOf } from "../../src/archive/pack.ts";
 import { readTar } from "../../src/archive/read-tar.ts";
+import { isReservedPath } from "../../src/core/output/upload-path.ts";
 import type { DirectoryEntry } from "../../src/core/task/results.ts";
 import type { ResultNode } from "../../src/ports/files.ts";
 
@@ -85,4 +86,10 @@ export function bytesOf(content: string | Uint8Array): Uint8Array {
 
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(Buffer.concat(parts));
+}
+
+/** Whether the directory exists, and has nothing but these uploads and Blanket's own files. */
+export function hasOnly(uploads: WeakMap<MemoryFile, string>, directory?: Directory): boolean {
+  const isGiven = ([path, file]) => isReservedPath(path) || uploads.has(file);
+  return directory !== undefined && [...directory].every(isGiven);
 }

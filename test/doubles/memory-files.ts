@@ -24,6 +24,7 @@ import {
   bytesOf,
   entriesOf,
   entriesUnder,
+  hasOnly,
   joined,
   nodeAt,
   untarred,
@@ -279,6 +280,7 @@ export function createMemoryFiles(
     },
     hasFile: (id, name, attempt) =>
       nodeAt(directories.get(nameOf(id, attempt)), name) !== undefined,
+    wroteNoFiles: (id, attempt) => hasOnly(uploads, directories.get(nameOf(id, attempt))),
     pathExists: async (path) =>
       Object.keys(sources).some((source) => `${source}/`.startsWith(`${path}/`)),
     localDirectoryId: async () => undefined,

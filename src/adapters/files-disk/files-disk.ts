@@ -12,6 +12,7 @@ import { createBlobs, type Blobs } from "./blobs/blobs.ts";
 import { createDiskCopies } from "./copies.ts";
 import { diskFault, guarded } from "./fault.ts";
 import { listInputs, saveInputs } from "./inputs/input-list.ts";
+import { hasOnlyInputs } from "./inputs/only-inputs.ts";
 import { findIncludes, isEmpty, placeInputs, placeResult } from "./inputs/place-files.ts";
 import { openWithItems } from "./item-files.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
@@ -196,7 +197,13 @@ function outputAccess(
   { pathOf }: TaskDirectories,
 ): Pick<
   Files,
-  "packOutputs" | "packCheckpoint" | "openInTar" | "compress" | "hasFile" | "pathExists"
+  | "packOutputs"
+  | "packCheckpoint"
+  | "openInTar"
+  | "compress"
+  | "hasFile"
+  | "wroteNoFiles"
+  | "pathExists"
 > {
   return {
     async packOutputs(id, attempt, patterns, bytesMax, format) {
@@ -219,6 +226,7 @@ function outputAccess(
         return true;
       }
     },
+    wroteNoFiles: (id, attempt) => hasOnlyInputs(pathOf(id, attempt)),
     pathExists,
   };
 }

@@ -1,5 +1,6 @@
 import { isOlder } from "../../config/installed.ts";
 import { machineKey, shortName, thisMachine } from "../../config/machine.ts";
+import { foreverFeature, supports } from "../../core/features.ts";
 import { buildName } from "../../core/membership/build.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { version } from "../../core/version.ts";
@@ -112,6 +113,13 @@ export class Upgrade extends Command {
   }
 }
 
+const aboutOldTasks =
+  "New tasks stay until `blanket rm`. Tasks from before the upgrade still expire, by default 7 days after they end, and `blanket show` gives the date. To keep their files, run `blanket get TASK DIR` or `blanket export DIR`.";
+
+function letsTasksExpire({ release }: HostFacts): boolean {
+  return !supports({ requires: [foreverFeature] }, release?.features);
+}
+
 function pointToChangelog(nodes: readonly NodeView[]): void {
   if (nodes.every((node) => node.version === version)) return;
   say(`First read "Upgrading to ${version}" in docs/changelog.md.`);
@@ -179,6 +187,7 @@ async function upgradeAll(
       mayAsk = false;
     }
     if (outcomes.length === 0) say(aboutLeases);
+    if (outcomes.length === 0 && archive && letsTasksExpire(facts)) say(aboutOldTasks);
     const earlier = outcomes.flatMap(({ upgraded }) => upgraded ?? []);
     const request = { isForced, isDryRun, isRollback, watchMs, earlier, nodeId: node?.id };
     const obstacle = isReleaseTooOld(facts.release) ? await findObstacle(flags) : undefined;

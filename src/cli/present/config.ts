@@ -4,6 +4,7 @@ import { showPeerAddress } from "../../contract/config/peer-address.ts";
 import { isBatchSystem, type BatchConfig } from "../../core/driver/batch.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
+import { foreverMs } from "../../core/spec/retention.ts";
 import { renderTable, type Screen } from "./table.ts";
 
 /** Maps each config file key to its setting. */
@@ -126,6 +127,11 @@ function batchText(config: BatchConfig | undefined): string {
   return [...pace, queue, account, options.join(" ")].filter(Boolean).join(", ");
 }
 
+function periodText(ms: number | undefined): string | undefined {
+  if (ms === foreverMs) return "forever";
+  return ms === undefined ? undefined : formatDuration(ms);
+}
+
 function retentionText({
   successMs,
   errorMs,
@@ -134,8 +140,8 @@ function retentionText({
   bytesMax,
 }: ConfigView["retention"]): string {
   return Object.entries({
-    success: successMs === undefined ? undefined : formatDuration(successMs),
-    error: errorMs === undefined ? undefined : formatDuration(errorMs),
+    success: periodText(successMs),
+    error: periodText(errorMs),
     keep,
     copies,
     max_bytes: bytesMax,

@@ -11,6 +11,7 @@ import type { UsageView } from "../../core/task/usage-view.ts";
 import { commandLines } from "../../present/commands.ts";
 import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
+import { keptUntilText } from "../../present/kept.ts";
 import { accountText, byText, privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
 import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
@@ -251,6 +252,7 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
             `${age(finishedAt, now)} ago, ran ${ranFor(task, now)} (${finishedAt})`,
           ] as const,
         ]),
+    ...(task.kept === undefined ? [] : [["kept", keptUntilText(task.kept, now)] as const]),
   ];
 }
 

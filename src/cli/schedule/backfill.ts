@@ -1,5 +1,4 @@
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { isLimitChosen } from "../../core/schedule/kept-runs.ts";
 import type { BackfillView, ScheduleView } from "../../core/schedule/view.ts";
 import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";
@@ -9,7 +8,7 @@ import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.t
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { usage } from "../flags/read-flag.ts";
 import { readTimeFlag } from "../flags/read-time.ts";
-import { print, say } from "../terminal/terminal.ts";
+import { print } from "../terminal/terminal.ts";
 import { scheduleArgument } from "./arguments.ts";
 import { timeIn } from "./describe.ts";
 import { offsetIn } from "./ticks.ts";
@@ -57,11 +56,6 @@ export class ScheduleBackfill extends Command {
       again: flags.again,
     });
     await print(flags.json ? asJson(result) : `${sentence(schedule, result, flags.again)}\n`);
-    if (result.queued.length > schedule.keepRuns) {
-      const advice = `to keep more, run \`blanket schedule edit ${schedule.name} --keep-runs N\``;
-      const runs = isLimitChosen(schedule) ? "runs" : "successful runs";
-      say(`blanket: warning: only the newest ${schedule.keepRuns} ${runs} are kept; ${advice}.`);
-    }
   }
 }
 

@@ -41,6 +41,7 @@ export const outcome = Type.Object({
   outputs: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
   changedFiles: Type.Optional(namedTexts),
   isKilled: Type.Optional(Type.Literal(true)),
+  wroteNoFiles: Type.Optional(Type.Literal(true)),
   unwrittenBytes: Type.Optional(count),
   usage: Type.Optional(Type.Object({ cpuMs: count, memoryBytesPeak: count })),
   pack: Type.Optional(

@@ -150,6 +150,11 @@ const Status = Type.Object(
     archiveBytes: Type.Integer({
       description: "Disk space used by the tasks archived on this node.",
     }),
+    longHistory: Type.Optional(
+      Type.Integer({
+        description: "The number of ended tasks that stay, if it is above the limit.",
+      }),
+    ),
     unusedUploads: Type.Optional(
       Type.Object(
         {

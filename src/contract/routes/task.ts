@@ -256,6 +256,19 @@ export const Task = Type.Object(
     }),
     retryOf: maybeText("The original task, if this one is a manual retry."),
     retriedBy: maybeText("The newest manual retry of this task, if the cluster still has one."),
+    kept: Type.Optional(
+      Type.Object(
+        {
+          rule: Type.Enum(["removal", "period", "last-runs", "run-limit"], {
+            description:
+              "It stays until it is removed, until the date, while it is one of its schedule's last runs, or at most until the date because its schedule limits its runs.",
+          }),
+          until: maybeTime,
+          isArchived: Type.Optional(Type.Literal(true, { description: "It is then archived." })),
+        },
+        { description: "How long it is kept. Absent until it and its group have ended." },
+      ),
+    ),
     foldedRuns: Type.Optional(
       Type.Integer({
         description: "In a `folded` list: the earlier runs that this one stands for.",

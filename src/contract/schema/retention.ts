@@ -2,7 +2,7 @@ import Type, { type Static } from "typebox";
 
 import { adviseOnDuration, formatDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
-import type { RetentionRule } from "../../core/spec/retention.ts";
+import { foreverMs, type RetentionRule } from "../../core/spec/retention.ts";
 
 const duration = (description: string) =>
   Type.Optional(
@@ -10,15 +10,15 @@ const duration = (description: string) =>
       type: ["number", "string"],
       minimum: 0,
       description,
-      unset: '`"7d"`',
+      unset: "[by origin](monitoring.md#retention)",
     }),
   );
 
 /** The `[retention]` table of a task type. */
 export const retentionSchema = Type.Object(
   {
-    success: duration("How long to keep a successful task and its files."),
-    error: duration("How long to keep a task that ended in any other state."),
+    success: duration('How long to keep a successful task and its files, or `"forever"`.'),
+    error: duration('How long to keep a task that ended in any other state, or `"forever"`.'),
     keep: Type.Optional(
       Type.Enum(["nothing", "archive"], {
         description:
@@ -92,10 +92,11 @@ function readStay(
   given: number | string | undefined,
   note: (key: string, sentence: string) => void,
 ): number | undefined {
+  if (typeof given === "string" && given.trim().toLowerCase() === "forever") return foreverMs;
   const ms = given === undefined ? undefined : parseDuration(given);
   if (given === undefined || (ms !== undefined && ms >= limits.retentionMsMin)) return ms;
   const least = formatDuration(limits.retentionMsMin);
   const advice = ms === undefined ? `: ${adviseOnDuration(given)}` : ', such as "30d"';
-  note(key, `${key} must be a duration of at least ${least}${advice}.`);
+  note(key, `${key} must be "forever" or a duration of at least ${least}${advice}.`);
   return undefined;
 }

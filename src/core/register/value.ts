@@ -57,6 +57,8 @@ export interface Outcome {
   readonly changedFiles?: Readonly<Record<string, string>>;
   /** It was stopped, and the grace ran out. Files that it was writing may be incomplete. */
   readonly isKilled?: true;
+  /** Its directory had only logs and unchanged inputs. Absent if that is not known. */
+  readonly wroteNoFiles?: true;
   /** Output that could not be written to the logs; 0 if the amount is not known. */
   readonly unwrittenBytes?: number;
   /** Absent if nothing measured the attempt. */

@@ -70,6 +70,7 @@ const publicFields = [
   "schedule",
   "scheduledAt",
   "foldedRuns",
+  "kept",
   "retryOf",
   "retriedBy",
   "revision",

@@ -1,7 +1,9 @@
 // Which ended runs of a schedule stay. Pruning and retention both follow this rule.
 
+import { BlanketError } from "../errors.ts";
 import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
+import { foreverMs, type Retention } from "../spec/retention.ts";
 import { type ScheduleDefinition, scheduleDefaults } from "../spec/schedule-definition.ts";
 import { comparePositions, type TaskPosition } from "../task/filter.ts";
 
@@ -12,6 +14,8 @@ export interface EndedRun extends TaskPosition {
   readonly isFailed: boolean;
   /** Its type or its node has set the retention period for its outcome. */
   readonly hasRetention: boolean;
+  /** That period is `"forever"`, so only a chosen limit deletes it. */
+  readonly isForever: boolean;
 }
 
 /** A run that is in neither list stays until its retention ends. */
@@ -54,10 +58,12 @@ export function keptRuns(
   if (isLimitChosen(definition)) return verdict(newest, runs.slice(definition.keepRuns));
   const last =
     definition.nodes === undefined ? runs.slice(0, limits.lastRunsKept) : ofLastTicks(runs);
-  const others = runs.filter(({ isFailed }) => !isFailed);
+  const limited = runs.filter(({ isForever }) => !isForever);
+  const others = limited.filter(({ isFailed }) => !isFailed);
+  const failed = limited.filter(({ isFailed }) => isFailed);
   return verdict(
     [...newest, ...last.filter(({ hasRetention }) => !hasRetention)],
-    [...others.slice(definition.keepRuns), ...failures.slice(limits.failedRunsKept)],
+    [...others.slice(definition.keepRuns), ...failed.slice(limits.failedRunsKept)],
   );
 }
 
@@ -70,4 +76,22 @@ function ofLastTicks(runs: readonly EndedRun[]): readonly EndedRun[] {
 function verdict(staying: readonly EndedRun[], overLimit: readonly EndedRun[]): KeptRuns {
   const lasting = new Set(staying.map(({ id }) => id));
   return { lasting, excess: overLimit.map(({ id }) => id).filter((id) => !lasting.has(id)) };
+}
+
+/** @throws FIELD_INVALID if the limit would delete the first runs of a backfill before its end */
+export function assertBackfillKept(
+  name: string,
+  limit: RunLimit,
+  runs: number,
+  { keep, successMs }: Retention = {},
+): void {
+  const { keepRuns } = limit;
+  const isExempt = keep === "archive" || (successMs === foreverMs && !isLimitChosen(limit));
+  if (runs <= keepRuns || isExempt) return;
+  const advice =
+    runs > limits.keepRunsMax
+      ? "backfill a shorter range"
+      : `first run \`blanket schedule edit ${name} --keep-runs ${runs}\`, or backfill a shorter range`;
+  const message = `this backfill makes ${runs} runs, but ${name} keeps only ${keepRuns}, so the first results would be deleted; ${advice}.`;
+  throw new BlanketError("FIELD_INVALID", message, { field: "from", runs, keepRuns });
 }

@@ -1,3 +1,5 @@
+import { foreverFeature } from "../features.ts";
+
 const yearMs = 365 * 24 * 3_600_000;
 
 /**
@@ -29,4 +31,8 @@ export interface RetentionRule extends Retention {
 export interface NodeRetention extends RetentionRule {
   /** Quota in bytes for archived tasks. The oldest are deleted first. */
   readonly archiveBytesMax?: number;
+}
+
+export function featuresOfRetention({ successMs, errorMs }: Retention = {}): readonly string[] {
+  return successMs === foreverMs || errorMs === foreverMs ? [foreverFeature] : [];
 }

@@ -1,6 +1,7 @@
 import { limits } from "../limits.ts";
 import { endedElsewhere } from "../record/imported.ts";
 import type { TaskRecord } from "../record/record.ts";
+import { foreverMs, untilRemovedMs } from "../spec/retention.ts";
 import { ownState } from "./state.ts";
 
 /** When a closed task finished, in unix milliseconds; 0 if the task is not closed. */
@@ -26,4 +27,27 @@ export function leavesAt(record: TaskRecord): number {
 export function chosenRetentionMs(record: TaskRecord): number | undefined {
   const { retention } = record.decided.spec;
   return ownState(record) === "SUCCESS" ? retention?.successMs : retention?.errorMs;
+}
+
+/** Whether a result of `leavesAt` stands for no date at all. */
+export function isNever(time: number): boolean {
+  return time > untilRemovedMs;
+}
+
+/** Whether a result of `leavesAt` comes from the period `"forever"`. */
+export function isForever(time: number): boolean {
+  return time > foreverMs;
+}
+
+/** Whether a result of `leavesAt` is that of a task that has stayed by default for a week. */
+export function hasStayedLong(time: number, now: number): boolean {
+  return isNever(time) && time - untilRemovedMs + limits.retentionMs < now;
+}
+
+/**
+ * Whether a key can have created a task at `createdAt` in place of one that ended at `endedAt`.
+ * Even a removed task holds its key for the default period. Half of it allows for wrong clocks.
+ */
+export function mayHaveFreedKey(endedAt: number, createdAt: number): boolean {
+  return endedAt > 0 && endedAt + limits.retentionMs / 2 < createdAt;
 }

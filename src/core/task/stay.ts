@@ -43,7 +43,7 @@ export function staying(spec: TaskSpec): TaskSpec {
 }
 
 /** Whether `staying` has given the task a period. */
-function isStaying({ retention }: Origin): boolean {
+export function isStaying({ retention }: Origin): boolean {
   return retention?.successMs === untilRemovedMs || retention?.errorMs === untilRemovedMs;
 }
 

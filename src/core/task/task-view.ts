@@ -128,6 +128,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly retryOf: string | null;
   /** The newest manual retry of this task that the cluster still has. */
   readonly retriedBy: string | null;
+  /** Absent until the task, and any group that it belongs to, has ended. */
+  readonly kept?: KeptView;
   /** In a folded list: how many earlier successes of its schedule this run stands for. */
   readonly foldedRuns?: number;
   /** Counts edits, pauses and resumes. */
@@ -140,4 +142,18 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly finishedAt: string | null;
   readonly lastUpdatedTs: number;
   readonly lastUpdatedAt: string;
+}
+
+/** How long an ended task and its files are kept. */
+export interface KeptView {
+  /**
+   * - `removal`: until someone removes it
+   * - `period`: until the date
+   * - `last-runs`: as long as it is one of the last runs of its schedule
+   * - `run-limit`: until the date, or until its schedule has too many newer runs
+   */
+  readonly rule: "removal" | "period" | "last-runs" | "run-limit";
+  /** Null if no date is known. */
+  readonly until: string | null;
+  readonly isArchived?: true;
 }

@@ -43,6 +43,7 @@ export interface ViewFacts {
   readonly reason: Reason | null;
   readonly progress: Progress | undefined;
   readonly retriedBy: string | undefined;
+  readonly kept?: TaskView["kept"] | undefined;
   readonly group?: GroupView | undefined;
   /** It is a group, and none of its members has ever run. */
   readonly isUnstarted?: boolean;
@@ -108,6 +109,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     notifications: context.notifications,
     retryOf: record.retryOf ?? null,
     retriedBy: context.retriedBy ?? null,
+    ...(context.kept && { kept: context.kept }),
     revision: value.rev,
     ...timeFields(record, started, outcome, context),
   };

@@ -151,6 +151,7 @@ async function backfill(
     );
     const now = deps.scheduleClock.changeTime(name);
     const { schedule, ...counted } = withBackfill(before, request, { now, timetable, ran });
+    await deps.runPlanner.checkBackfill(name, before, counted.queued.length);
     result = counted;
     return schedule === before ? before : withChanger(schedule, by);
   }

@@ -77,6 +77,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     },
     tasks: countsByState(deps),
     archiveBytes: deps.cleaner.archiveBytes(),
+    ...longHistoryField(deps.cleaner.longHistory()),
     ...(unusedUploads && { unusedUploads }),
     ...recordWarnings(deps),
     peers: members.others().map(members.nameOf),
@@ -170,4 +171,8 @@ function countsByState({
     counts[state] = (counts[state] ?? 0) + 1;
   }
   return counts;
+}
+
+function longHistoryField(longHistory: number | undefined) {
+  return longHistory === undefined ? {} : { longHistory };
 }

@@ -9,6 +9,7 @@ import { isClaimedBy, isStopping, type Outcome } from "../../core/register/value
 import { sleep } from "../../core/sleep.ts";
 import { itemCodes } from "../../core/spec/pack.ts";
 import { attemptKey, type RunEnd } from "../../core/store/journal.ts";
+import { mayBeEmpty } from "../../core/task/empty.ts";
 import { withAttemptEnd } from "../../core/task/late-outcome.ts";
 import { triesUsed, withPreemption } from "../../core/task/preemption.ts";
 import { commandAfter, growsMemory, outcomeOf } from "../../core/task/retry.ts";
@@ -211,7 +212,7 @@ function concludeWith(
   const attemptEnd = {
     n: attempt,
     endedBefore: triesUsed(value),
-    outcome,
+    outcome: withFilesNoted(deps, task.working, attempt, outcome),
     stop: isStopping(task.working.decided.value),
     onLost: spec.onLost,
     retry: spec.retry,
@@ -222,6 +223,18 @@ function concludeWith(
   if (!isMixed) deps.health.endedHere(task.working, attempt, outcome);
   deps.claimAhead.observe(task.working, attempt, outcome);
   conclude(deps, task, attempt, commandAfter(attemptEnd, members.time(), ports.random.float()));
+}
+
+/** Only this node can see the files, and all nodes need the fact for the limit on history. */
+function withFilesNoted(
+  { ports }: CompleterDeps,
+  record: TaskRecord,
+  attempt: number,
+  outcome: Outcome,
+): Outcome {
+  const isEmpty =
+    mayBeEmpty(record, attempt, outcome) && ports.files.wroteNoFiles(record.id, attempt);
+  return isEmpty ? { ...outcome, wroteNoFiles: true } : outcome;
 }
 
 /** If `notBefore` is set, no node claims the task before that time. */

@@ -4,6 +4,7 @@ import { type TaskRecord, votersOf, hasBegun } from "../../core/record/record.ts
 import { unended } from "../../core/spec/dependency.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import { claimableInMs } from "../../core/task/claimable-at.ts";
+import { finishedAt, mayHaveFreedKey } from "../../core/task/leaves-at.ts";
 import { runsPoolSuffix } from "../../core/task/permit-rule.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import { errorMessage, isCaughtUp, type Session } from "../base/session.ts";
@@ -244,8 +245,10 @@ function beginsInMs({ deps, reopenedAt }: State, group: TaskRecord): number {
 async function cleanUp(deps: DriverDeps, group: TaskRecord): Promise<AgainInMs> {
   const { cascade, replica, members } = deps;
   // Its key may have created another group with this id, whose members have arrived first.
-  if (group.decided.spec.key !== undefined && replica.isOver(group.id, members.time(), true))
-    return undefined;
+  const mayBeReplaced = group.removed
+    ? replica.isOver(group.id, members.time(), true)
+    : mayHaveFreedKey(finishedAt(group), members.time());
+  if (group.decided.spec.key !== undefined && mayBeReplaced) return undefined;
   if (group.removed) await cascade.remove(group.id);
   const orphans = cascade.orphansOf(group);
   for (const orphan of orphans) cascade.stop(orphan, "cancel");

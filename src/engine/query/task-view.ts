@@ -10,7 +10,6 @@ import type { TaskId } from "../../core/ids.ts";
 import { isSaving } from "../../core/output/checkpoint-paths.ts";
 import { waitingCause, whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
-import { holderOf } from "../../core/record/holder.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { describeDependencies, unended } from "../../core/spec/dependency.ts";
 import { isGroup, isGang } from "../../core/spec/kinds.ts";
@@ -50,21 +49,23 @@ import { withBorrowedNodes } from "./borrowed-nodes.ts";
 import { showCleanups, whyCleanupBlocks } from "./cleanups.ts";
 import { gangReason, type GangReasonDeps } from "./gang-reason.ts";
 import { type AnnouncedRoom, withKeptRoom } from "./kept-reason.ts";
+import { type KeptViewDeps, keptViewOf } from "./kept-view.ts";
 import type { MemberStates } from "./member-states.ts";
 import { type NoticesDeps, showNotifications } from "./notifications.ts";
 import { whyNoPermit } from "./pool-reasons.ts";
 import { withPortHolders } from "./port-holders.ts";
 import type { ExplainPreemption } from "./preemptions.ts";
+import { directoryOf } from "./result-directory.ts";
 import { hasScheduleChanged, type ScheduleChangesDeps } from "./schedule-changes.ts";
 import type { Stalls } from "./stalls.ts";
 import type { StartGate } from "./start-gate.ts";
 import { type SubmittersCache, whyHeldBySubmitters } from "./submitters.ts";
 
-interface PresenterDeps extends NoticesDeps, GangReasonDeps, ScheduleChangesDeps {
+interface PresenterDeps extends NoticesDeps, GangReasonDeps, ScheduleChangesDeps, KeptViewDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
-  readonly replica: Pick<Replica, "rows" | "live" | "damaged">;
+  readonly replica: Pick<Replica, "rows" | "live" | "damaged" | "removed">;
   readonly members: Members;
   readonly workers: Workers;
   readonly runs: Runs;
@@ -89,13 +90,21 @@ export interface TaskPresenter {
 
 type TypeLookup = (name: string) => TypeEntry | undefined;
 
-export function createTaskPresenter(services: Omit<PresenterDeps, "submitters">): TaskPresenter {
+export function createTaskPresenter(
+  services: Omit<PresenterDeps, "submitters" | "lastingRuns">,
+): TaskPresenter {
   let rooms: readonly AnnouncedRoom[] | undefined;
   const keptRooms = { ...services.keptRooms, list: () => (rooms ??= services.keptRooms.list()) };
-  const deps: PresenterDeps = { ...services, keptRooms, submitters: new Map() };
+  const deps: PresenterDeps = {
+    ...services,
+    keptRooms,
+    submitters: new Map(),
+    lastingRuns: new Map(),
+  };
   const { ports } = deps;
   function clearCaches(): void {
     deps.submitters.clear();
+    deps.lastingRuns.clear();
     rooms = undefined;
   }
   return {
@@ -133,6 +142,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     progress: deps.runs.progress.get(record.id),
     owner: deps.replica.rows.ownerOf(record),
     retriedBy: deps.replica.rows.retriedBy(record.id),
+    kept: keptViewOf(deps, record),
     cleanups: showCleanups(deps, record, deps.startGate.stateOf),
     notifications: showNotifications(deps, record),
     resultDirectory: group ? "" : directoryOf(deps, record),
@@ -177,17 +187,6 @@ function isUnstarted(deps: PresenterDeps, { id, decided }: TaskRecord, group: Gr
 function digestElsewhere({ members }: PresenterDeps, task: TaskFiles): string {
   const digests = members.others().map((node) => members.find(node)?.member.types[task.type]);
   return digests.find((digest) => digest !== undefined) ?? submittedFileOf(task)?.sha256 ?? "";
-}
-
-/**
- * The task's directory on the node that holds it; empty if that is unknown or no node holds it yet.
- * A node without peers holds all directories.
- */
-function directoryOf({ members, options }: PresenterDeps, record: TaskRecord): string {
-  const holder = members.isAlone() ? options.nodeId : holderOf(record);
-  const others = holder === undefined ? undefined : members.find(holder)?.member.results;
-  const results = holder === options.nodeId ? options.resultsDirectory : others;
-  return results === undefined ? "" : `${results}/${record.id}`;
 }
 
 function reasonWithCleanup(

@@ -1,4 +1,4 @@
-import type { NodeId, TaskId } from "../../core/ids.ts";
+import type { TaskId } from "../../core/ids.ts";
 import { recordDigest } from "../../core/reconcile/digest.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { epochOf } from "../../core/record/chain.ts";
@@ -88,7 +88,7 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
     if (value !== undefined) workers.restore(value);
   }
   for await (const { key, value } of store.scan("gone")) {
-    if (value !== undefined) gone.load(key as NodeId, value);
+    if (value !== undefined) gone.load(key, value);
   }
   for await (const { value } of store.scan("token")) {
     if (value !== undefined) tokens.load(value);

@@ -6,6 +6,7 @@ import {
   newestFirst,
 } from "../../core/schedule/kept-runs.ts";
 import { cursorAheadMsMax } from "../../core/schedule/step.ts";
+import { isForever } from "../../core/task/leaves-at.ts";
 import { hasFailed, type TaskState } from "../../core/task/state.ts";
 import { keptWith } from "./continued-by.ts";
 import type { NamedIndex } from "./named-index.ts";
@@ -37,6 +38,7 @@ function toEndedRun(row: Row): EndedRun {
     scheduledAt: details?.schedule?.at ?? createdAt,
     isFailed: isFailedRun(row),
     hasRetention: details?.hasRetention === true,
+    isForever: isForever(row.leavesAt),
   };
 }
 

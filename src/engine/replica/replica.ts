@@ -212,7 +212,8 @@ function isOver(state: State, id: TaskId, now: number, isReplaced = false): bool
   if (row === undefined) return (removed.get(id) ?? Infinity) + limits.retentionMs < now;
   if (row.finishedAt === 0 || row.leavesAt >= now) return false;
   const parent = keptWith(rows, row);
-  return parent === undefined || rows.get(parent) === undefined || isOver(state, parent, now);
+  if (parent === undefined) return true;
+  return rows.get(parent) === undefined ? !state.damaged.has(parent) : isOver(state, parent, now);
 }
 
 const nothingPending = Promise.resolve();

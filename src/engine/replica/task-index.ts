@@ -2,6 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { addCount } from "../../core/stats/histogram.ts";
 import { comparePositions } from "../../core/task/filter.ts";
+import { hasStayedLong, isNever } from "../../core/task/leaves-at.ts";
 import { createIdGroups, type IdGroups } from "./id-groups.ts";
 import { Columns } from "./rows/columns.ts";
 import { type RowList, SlotList } from "./rows/row-list.ts";
@@ -59,6 +60,13 @@ export interface TaskIndex {
    * which may name it. It looks at every task.
    */
   referringTo(sha256: string): readonly Row[];
+  /** The number of ended tasks that have no date of deletion. */
+  stayingCount(): number;
+  /**
+   * The tasks outside groups that `hasStayedLong` and wrote no files themselves, oldest first. Do
+   * not change the index meanwhile.
+   */
+  emptyAndOld(bucket: Bucket, now: number): Iterable<Row>;
   /** The closed tasks whose retention ended before `now`. Do not change the index meanwhile. */
   leaving(now: number): Iterable<TaskId>;
   size(): number;
@@ -135,6 +143,8 @@ export function createTaskIndex(): TaskIndex {
     referencesTo: (sha256) => state.blobs.get(sha256) ?? 0,
     fileLists: () => new Set(state.fileLists.keys()),
     referringTo: (sha256) => referringTo(state, sha256),
+    stayingCount: () => stayingCount(state),
+    emptyAndOld: (bucket, now) => emptyAndOld(state, bucket, now),
     leaving: (now) => leaving(state, now),
     size: () => state.columns.ids.size(),
     clear() {
@@ -264,6 +274,22 @@ function* leaving({ columns, buckets }: State, now: number): Generator<TaskId> {
       yield columns.ids.idAt(rest[at] ?? 0);
       rest = rest.subarray(at + 1);
     }
+  }
+}
+
+function stayingCount({ columns, buckets }: State): number {
+  let count = 0;
+  for (const list of buckets.values()) {
+    for (const slot of list.slots())
+      if (columns.finishedAt(slot) > 0 && isNever(columns.leavesAt(slot))) count += 1;
+  }
+  return count;
+}
+
+function* emptyAndOld({ columns, topLevel }: State, bucket: Bucket, now: number): Generator<Row> {
+  for (const slot of topLevel.get(bucket)?.slots() ?? []) {
+    const isEmpty = columns.shapeAt(slot).emptyWith !== undefined;
+    if (isEmpty && hasStayedLong(columns.leavesAt(slot), now)) yield columns.rowAt(slot);
   }
 }
 

@@ -106,7 +106,7 @@ async function supersededAmong(
   const superseded = new Set<TaskRecord>();
   for (const record of records) {
     if (record.decided.spec.key === undefined) continue;
-    await deps.expiredKeys.dropPredecessor(record);
+    await deps.expiredKeys.dropReplaced(record);
     if (await deps.expiredKeys.isSuperseded(record)) superseded.add(record);
   }
   return superseded;

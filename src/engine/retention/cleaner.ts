@@ -8,12 +8,14 @@ import type { Runs } from "../execution/runs.ts";
 import { removeFiles } from "../files/remove-files.ts";
 import type { ExpiryTime } from "../membership/cluster-time.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
+import { keptWith } from "../replica/continued-by.ts";
 import { keptRunTest } from "../replica/kept-runs.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "./collect.ts";
 import { diskShare } from "./disk-share.ts";
+import { createHistoryLimit } from "./history-limit.ts";
 import { createResultsQuota } from "./results-quota.ts";
 import type { UploadPruner } from "./unused-uploads.ts";
 
@@ -36,6 +38,8 @@ interface CleanerDeps {
 export interface Cleaner extends Loop {
   /** Disk space taken by archived tasks, as of the last round. */
   archiveBytes(): number;
+  /** See `HistoryLimit.exceeded`. */
+  longHistory(): number | undefined;
 }
 
 /** Short, so that all nodes delete a task at about the same time and do not sync it back. */
@@ -47,9 +51,11 @@ const batchTasks = 200;
 export function createCleaner(deps: CleanerDeps, onQuota: (id: TaskId) => void): Cleaner {
   const { clock, log, files, host } = deps.ports;
   let archiveBytes = 0;
+  const history = createHistoryLimit(deps);
   /** Each step runs even if an earlier one fails. */
   const steps: readonly (readonly [failure: string, step: () => Promise<void>])[] = [
     ["failed to delete expired tasks", () => deleteExpired(deps)],
+    ["failed to shorten the history", history.enforce],
     ["failed to delete the files of expired tasks", () => deleteExpiredFiles(deps)],
     ["failed to delete unused uploads", deps.uploadPruner.prune],
     ["failed to enforce the results quota", createResultsQuota(deps, onQuota)],
@@ -67,7 +73,11 @@ export function createCleaner(deps: CleanerDeps, onQuota: (id: TaskId) => void):
     }
   }
 
-  return { ...createPeriodic(clock, roundIntervalMs, round), archiveBytes: () => archiveBytes };
+  return {
+    ...createPeriodic(clock, roundIntervalMs, round),
+    longHistory: history.exceeded,
+    archiveBytes: () => archiveBytes,
+  };
 }
 
 async function deleteExpired(deps: CleanerDeps): Promise<void> {
@@ -80,7 +90,8 @@ async function deleteExpired(deps: CleanerDeps): Promise<void> {
       replica.isOver(id, now) &&
       !deps.noticeIndex.isNeeded(id) &&
       !deps.cleanupIndex.owed.has(id) &&
-      !isKept(id);
+      !isKept(id) &&
+      !mayLackParent(deps, id);
     // An attempt that was given up may still be running here, and needs its files.
     const running = new Set(deps.runs.all().map(({ id }) => id));
     const canDelete = (id: TaskId): boolean =>
@@ -89,6 +100,13 @@ async function deleteExpired(deps: CleanerDeps): Promise<void> {
     if (ids.length === 0) break;
     await deps.collector.collect(ids, isExpired);
   }
+}
+
+/** A task's own period may be over while that of its group, which has yet to arrive, is not. */
+function mayLackParent({ replica: { rows }, session }: CleanerDeps, id: TaskId): boolean {
+  const row = session.isSyncing ? rows.get(id) : undefined;
+  const parent = row && keptWith(rows, row);
+  return parent !== undefined && rows.get(parent) === undefined;
 }
 
 /**

@@ -2,6 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { epochOf } from "../../core/record/chain.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isNever } from "../../core/task/leaves-at.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import { chunksOf } from "../base/chunks.ts";
 import { type KeyedQueue, createKeyedQueue } from "../base/keyed-queue.ts";
@@ -99,7 +100,10 @@ async function collect(
   const toArchive = new Set<TaskId>();
   for (const record of await ports.store.getMany("task", ids)) {
     if (record?.decided.spec.progress) await collectMembers(state, record, shouldDelete);
-    if (record === undefined || !isArchivedHere(deps, record)) continue;
+    if (record === undefined) continue;
+    const cleanups = stayingCleanups(deps, record);
+    if (cleanups.length > 0) await collect(state, cleanups, () => shouldDelete(record.id, record));
+    if (!isArchivedHere(deps, record)) continue;
     const { id } = record;
     toArchive.add(id);
     // Archive and delete under one lock, so that the next holder does not archive it again.
@@ -135,6 +139,16 @@ async function collectMembers(
     if (!isSelected()) return;
     await collect(state, batch, (id) => isSelected() && isUnused(id));
   }
+}
+
+/** Without a period of their own, they would outlast the task that they belong to. */
+function stayingCleanups({ replica }: CollectorDeps, task: TaskRecord): readonly TaskId[] {
+  const { rows } = replica;
+  return rows
+    .cleanupsOf(task.id)
+    .filter(({ details }) => details?.cleanupOf?.createdAt === task.createdAt)
+    .filter(({ finishedAt, leavesAt }) => finishedAt > 0 && isNever(leavesAt))
+    .map(({ id }) => id);
 }
 
 /** Returns false if archiving failed. */
@@ -175,7 +189,7 @@ async function removeAll(
   const records = toDelete.flatMap(({ record }) => record ?? []);
   for (const hook of hooks) await hook(records);
   for (const { id } of records) await removeFiles(deps, id);
-  const tombstones = new Map(records.map((record) => [record.origin, deps.gone.add(record)]));
+  const tombstones = new Map(records.map(deps.gone.add).map((write) => [write.key, write]));
   // A vote that overtakes the first write of a record stores a draft beside it.
   const drafts = toDelete
     .filter(({ id }) => votes.drafts.has(id))

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
-import { leavesAt } from "../../core/task/leaves-at.ts";
+import { finishedAt, leavesAt, mayHaveFreedKey } from "../../core/task/leaves-at.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import type { SubmittedFileDeps } from "../files/submitted-files.ts";
@@ -28,6 +28,11 @@ export interface ExpiredKeys {
    * merging `next`, the key's new task.
    */
   dropPredecessor(next: TaskRecord): Promise<void>;
+  /**
+   * Like `dropPredecessor`, for a task that its key's voters have decided. That proves that an
+   * earlier task was deleted, even one that would stay, while this node was away.
+   */
+  dropReplaced(next: TaskRecord): Promise<void>;
   /** Deletes an expired task. If archiving fails, the task is kept unless `isBlocking`. */
   dropIfExpired(id: TaskId, isBlocking: (stored: TaskRecord) => boolean): Promise<void>;
   /**
@@ -42,6 +47,7 @@ export interface ExpiredKeys {
 export function createExpiredKeys(deps: ExpiredKeysDeps): ExpiredKeys {
   return {
     dropPredecessor: (next) => dropPredecessor(deps, next),
+    dropReplaced: (next) => dropReplaced(deps, next),
     dropIfExpired: (id, isBlocking) => dropIfExpired(deps, id, isBlocking),
     canMergeNow: (received) => canMergeNow(deps, received),
     isSuperseded: (received) => isSuperseded(deps, received),
@@ -51,6 +57,22 @@ export function createExpiredKeys(deps: ExpiredKeysDeps): ExpiredKeys {
 function dropPredecessor(deps: ExpiredKeysDeps, next: TaskRecord): Promise<void> {
   const isReplaced = (stored: TaskRecord): boolean => numberOf(stored) !== numberOf(next);
   return dropIfExpired(deps, next.id, isReplaced, isReplaced);
+}
+
+async function dropReplaced(deps: ExpiredKeysDeps, next: TaskRecord): Promise<void> {
+  await dropPredecessor(deps, next);
+  const endedAt = deps.replica.rows.get(next.id)?.finishedAt ?? 0;
+  if (!mayHaveFreedKey(endedAt, next.createdAt)) return;
+  const isReplaced: IsStillSelected = (_, stored) => stored !== undefined && replaces(next, stored);
+  await deps.collector.collect([next.id], isReplaced, () => true);
+}
+
+/** An imported task got its key in another cluster, so it proves nothing. */
+function replaces(next: TaskRecord, earlier: TaskRecord): boolean {
+  if ((next.imported ?? earlier.imported) !== undefined) return false;
+  return (
+    numberOf(next) !== numberOf(earlier) && mayHaveFreedKey(finishedAt(earlier), next.createdAt)
+  );
 }
 
 async function dropIfExpired(
@@ -95,11 +117,13 @@ async function isSuperseded(
   received: TaskRecord,
 ): Promise<boolean> {
   const { value, spec } = received.decided;
-  const hasExpired = value.phase === "CLOSED" && leavesAt(received) < members.time();
-  if (spec.key === undefined || !hasExpired || replica.rows.get(received.id) === undefined)
-    return false;
+  const row = replica.rows.get(received.id);
+  if (spec.key === undefined || value.phase !== "CLOSED" || row === undefined) return false;
+  const hasExpired = leavesAt(received) < members.time();
+  if (!hasExpired && !mayHaveFreedKey(finishedAt(received), row.createdAt)) return false;
   const known = await replica.fetch(received.id);
-  return known !== undefined && numberOf(known) !== numberOf(received);
+  if (known === undefined) return false;
+  return hasExpired ? numberOf(known) !== numberOf(received) : replaces(known, received);
 }
 
 /** Distinguishes successive tasks of one key, which all have the same id. */

@@ -8,6 +8,7 @@ import { hasTags } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { withPerson } from "../../core/rights/rights.ts";
+import { assertBackfillKept } from "../../core/schedule/kept-runs.ts";
 import { runId, templateHash, uncheckedSpec } from "../../core/schedule/runs.ts";
 import type { Outbox, PlannedRun, Schedule } from "../../core/schedule/schedule.ts";
 import { needsOf } from "../../core/spec/needs.ts";
@@ -78,6 +79,8 @@ export interface RunPlanner {
   eligibleNodes(schedule: Schedule): Promise<readonly string[] | undefined>;
   /** The schedule's rule, or else its type's, or else the default. @throws NODE_AWAY */
   notifyRule(schedule: Schedule): Promise<TaskSpec["notify"]>;
+  /** @throws NODE_AWAY, and FIELD_INVALID if the schedule would not keep so many runs */
+  checkBackfill(name: string, schedule: Schedule, ticks: number): Promise<void>;
 }
 
 export function createRunPlanner(deps: RunPlannerDeps): RunPlanner {
@@ -89,6 +92,13 @@ export function createRunPlanner(deps: RunPlannerDeps): RunPlanner {
       return { ...outbox, runs };
     },
     notifyRule: async (schedule) => (await check(deps, schedule)).spec.notify,
+    async checkBackfill(name, schedule, ticks) {
+      const { definition } = schedule;
+      if (definition.nodes === undefined && ticks <= definition.keepRuns) return;
+      const { spec } = await check(deps, schedule);
+      const runs = ticks * (nodesFor(deps, schedule, spec, 0)?.length ?? 1);
+      assertBackfillKept(name, definition, runs, spec.retention);
+    },
     async eligibleNodes(schedule) {
       if (schedule.definition.nodes === undefined) return undefined;
       return nodesFor(deps, schedule, (await check(deps, schedule)).spec, 0);

@@ -16,7 +16,7 @@ import { mergeResources } from "../../core/resources/resources.ts";
 import { pluginRefusal, asCallersChoice } from "../../core/rights/file-rights.ts";
 import { assertDriverFits } from "../../core/spec/check-driver.ts";
 import { undated, secretNamesOf } from "../../core/spec/file-reference.ts";
-import type { RetentionRule } from "../../core/spec/retention.ts";
+import { featuresOfRetention, type RetentionRule } from "../../core/spec/retention.ts";
 import {
   featuresOfFiles,
   withRequirements,
@@ -78,6 +78,7 @@ export function specOf(
     ...(context.secrets ? [taskSecretsFeature] : []),
     ...featuresOfFields(applied),
     ...featuresOfContainer(personal),
+    ...featuresOfRetention(applied.retention),
     ...(applied.cleanup ? ["cleanup"] : []),
     ...(applied.optionalOutputs || applied.retry.memoryPercent ? [pipelinesFeature] : []),
   ];

@@ -46,6 +46,8 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   readonly tasks: Readonly<Partial<Record<TaskState, number>>>;
   /** Disk space taken by this node's archived tasks. */
   readonly archiveBytes: number;
+  /** The number of ended tasks that stay, if it is above `limits.stayingTasksMax`. */
+  readonly longHistory?: number;
   readonly unusedUploads?: UnusedUploads;
   readonly records?: RecordWarnings;
   readonly peers: readonly string[];

@@ -3,6 +3,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { networkDataText, type UnusedUploads } from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import type { LogoutRisk } from "../../core/health/logout.ts";
+import { limits } from "../../core/limits.ts";
 import type { IsolationStatus } from "../../core/membership/isolation.ts";
 import type { NodeView, RefusedNode } from "../../core/membership/node-view.ts";
 import type { RecordWarnings } from "../../core/peer/record-size.ts";
@@ -31,6 +32,7 @@ export interface OwnFacts {
     readonly disk: NodeView["disk"];
     readonly networkFileSystem?: string;
     readonly archiveBytes: number;
+    readonly longHistory?: number;
     readonly unusedUploads?: UnusedUploads;
     readonly records?: RecordWarnings;
     readonly refusedNodes?: readonly RefusedNode[];
@@ -78,6 +80,7 @@ export function ownFindings(facts: OwnFacts): readonly Finding[] {
     confinementRule,
     timeoutMaxRule,
     heldRule,
+    historyRule,
   ];
   return [
     ...rules.flatMap((rule) => rule(facts, finding)),
@@ -221,4 +224,11 @@ function pluginFinding(plugin: PluginStatus, finding: Build): Finding {
   if (restarts === 0) return finding("ok", "plugins", text);
   const history = `after ${counted(restarts, "restart")}; the last time, it ${lastFailure}`;
   return finding("note", "plugins", `${text} ${history}`);
+}
+
+function historyRule({ status: { longHistory } }: OwnFacts): readonly Finding[] {
+  if (longHistory === undefined) return [];
+  const [count, limit] = [longHistory, limits.stayingTasksMax].map((n) => n.toLocaleString("en"));
+  const text = `${count} ended tasks stay, and each takes memory on every node; above ${limit}, Blanket deletes only old tasks that wrote no files, so remove those that you do not need`;
+  return [findingOn("cluster")("warning", "records", text, "blanket rm all --until 90d")];
 }

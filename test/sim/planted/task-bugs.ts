@@ -60,8 +60,8 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/replica/gone-numbers.ts",
-        text: "const value = addGone(gone.get(origin) ?? {}, boot, seq);",
-        fault: "const value = gone.get(origin) ?? {}; void [boot, seq];",
+        text: "const value = addGone(rows.get(key) ?? {}, task.boot, task.seq);",
+        fault: "const value = rows.get(key) ?? {};",
       },
     ],
   },

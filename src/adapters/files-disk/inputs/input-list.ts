@@ -87,19 +87,7 @@ export async function readInputs(directory: string): Promise<InputList | undefin
   if (handle === undefined) return undefined;
   try {
     const text = await handle.readFile("utf8");
-    const [stage, entries] = JSON.parse(text) as [Stage, [string, Input][]];
-    const inputs = new Map(entries);
-    // A program can restore a file's modification time, but not its change time.
-    const listedAt = stage === "shared" ? Infinity : (await handle.stat()).mtimeMs;
-    return {
-      inputs,
-      stage,
-      unchanged(path, found) {
-        const input = inputs.get(path);
-        const isUntouched = found.isDirectory() || found.ctimeMs <= listedAt;
-        return isUntouched && input?.stamp === stampOf(found) ? input : undefined;
-      },
-    };
+    return parseInputs(text, (await handle.stat()).mtimeMs);
   } catch (error) {
     // A crash can leave a part of the list. Only a system error has a code.
     if (errnoOf(error, "") === "") return undefined;
@@ -107,4 +95,21 @@ export async function readInputs(directory: string): Promise<InputList | undefin
   } finally {
     await handle.close();
   }
+}
+
+/** `savedAt` is the modification time of the list. @throws SyntaxError */
+export function parseInputs(text: string, savedAt: number): InputList {
+  const [stage, entries] = JSON.parse(text) as [Stage, [string, Input][]];
+  const inputs = new Map(entries);
+  // A program can restore a file's modification time, but not its change time.
+  const listedAt = stage === "shared" ? Infinity : savedAt;
+  return {
+    inputs,
+    stage,
+    unchanged(path, found) {
+      const input = inputs.get(path);
+      const isUntouched = found.isDirectory() || found.ctimeMs <= listedAt;
+      return isUntouched && input?.stamp === stampOf(found) ? input : undefined;
+    },
+  };
 }

@@ -158,6 +158,10 @@ class Snapshot implements Row {
     return this.#shape.account;
   }
 
+  get emptyWith(): Row["emptyWith"] {
+    return this.#shape.emptyWith;
+  }
+
   get blobs(): readonly string[] {
     return this.#shape.blobs;
   }

@@ -11,6 +11,7 @@ import { unended } from "../../../core/spec/dependency.ts";
 import type { Membership } from "../../../core/spec/progress.ts";
 import type { TaskSpec } from "../../../core/spec/spec.ts";
 import { type ReservedTime, reservedTime } from "../../../core/stats/reserved-time.ts";
+import { emptinessOf } from "../../../core/task/empty.ts";
 import { type KnownPack, knownPack } from "../../../core/task/item-states.ts";
 import { chosenRetentionMs, finishedAt, leavesAt } from "../../../core/task/leaves-at.ts";
 import { ownState, type TaskState } from "../../../core/task/state.ts";
@@ -40,6 +41,8 @@ export interface Row extends ReservedTime {
   /** Hashes of the task's uploads and outputs, which are kept as long as the task is. */
   readonly blobs: readonly string[];
   readonly details: RowDetails | undefined;
+  /** Set if the task itself wrote no files: the number of its members. See `emptinessOf`. */
+  readonly emptyWith: number | undefined;
   readonly record: TaskRecord | undefined;
 }
 
@@ -70,7 +73,7 @@ interface RowDetails {
 /** The part of a row that many tasks have in common. It lacks a member's `index`. */
 export interface Shape extends Pick<
   Row,
-  "bucket" | "type" | "tags" | "node" | "specOwner" | "account" | "blobs" | "details"
+  "bucket" | "type" | "tags" | "node" | "specOwner" | "account" | "blobs" | "details" | "emptyWith"
 > {
   /** Those of `blobs` that are file lists. */
   readonly lists: readonly string[];
@@ -97,6 +100,7 @@ export function rowFactsOf(record: TaskRecord): RowFacts {
     blobs: files.map(({ sha256 }) => sha256),
     lists: files.filter(({ isList }) => isList).map(({ sha256 }) => sha256),
     details: detailsOf(record),
+    emptyWith: emptinessOf(record)?.members,
   };
   return {
     createdAt: record.createdAt,
@@ -112,9 +116,8 @@ const none: readonly string[] = [];
 const shared = (list: readonly string[]) => (list.length === 0 ? none : list);
 
 export function parseShape(text: string): Shape {
-  const { bucket, type, tags, node, specOwner, account, blobs, lists, details } = JSON.parse(
-    text,
-  ) as Shape;
+  const { bucket, type, tags, node, specOwner, account, blobs, lists, details, emptyWith } =
+    JSON.parse(text) as Shape;
   return {
     bucket,
     type,
@@ -125,6 +128,7 @@ export function parseShape(text: string): Shape {
     blobs: shared(blobs),
     lists: shared(lists),
     details,
+    emptyWith,
   };
 }
 

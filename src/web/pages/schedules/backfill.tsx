@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
 
-import { isLimitChosen } from "../../../core/schedule/kept-runs.ts";
 import type { BackfillView, ScheduleView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { refreshAll } from "../../api/events.ts";
@@ -81,24 +80,21 @@ function Plan({
   readonly schedule: ScheduleView;
 }) {
   const { queued, alreadyRun } = plan;
-  const { nodes, keepRuns } = schedule;
+  const { nodes } = schedule;
   const ends = new Set([...queued.slice(0, 1), ...queued.slice(-1)]);
   const range = [...ends].map((at) => tickText(at)).join(" to ");
   const where =
     nodes === null
       ? ""
       : ` on each ${nodes === "all" ? "eligible node" : `of ${counted(nodes, "node")}`}`;
-  const isOverKept = queued.length * (typeof nodes === "number" ? nodes : 1) > keepRuns;
-  const runs = isLimitChosen(schedule) ? "runs" : "successful runs";
   const sentences = [
     queued.length === 0
       ? "Nothing to run."
       : `This makes ${counted(queued.length, "run")}${where}: ${range}.`,
     alreadyRun > 0 && `It leaves out ${counted(alreadyRun, "tick")} already run or queued.`,
-    isOverKept && `Only the newest ${keepRuns} ${runs} are kept.`,
   ];
   return (
-    <p class="notice" data-tone={isOverKept ? "warning" : "active"}>
+    <p class="notice" data-tone="active">
       {sentences.filter(Boolean).join(" ")}
     </p>
   );

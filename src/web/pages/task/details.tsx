@@ -4,6 +4,7 @@ import { fromResourcesView, resourcesText } from "../../../core/resources/resour
 import { shownVariables } from "../../../core/schedule/cron-wrapper.ts";
 import { shownLabels } from "../../../core/schedule/imported.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { keptUntilText } from "../../../present/kept.ts";
 import { accountText } from "../../../present/owners.ts";
 import { gpuChoiceText } from "../../../present/resource-input.ts";
 import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
@@ -194,6 +195,10 @@ function timeOf(at: string | null) {
   return at !== null && <RelativeTime at={at} />;
 }
 
+function keptOf({ kept }: TaskView) {
+  return kept && keptUntilText(kept, Date.now(), (at) => new Date(at).toLocaleString());
+}
+
 function codeOf(text: string | null) {
   return text && <code>{text}</code>;
 }
@@ -234,6 +239,7 @@ function About({ task }: Props) {
           ],
           ["Started", hasTimes && timeOf(task.startedAt)],
           ["Ended", hasTimes && timeOf(task.finishedAt)],
+          ["Kept", keptOf(task)],
           ["Changes", changesOf(task)],
           ["Exit code", task.exitCode],
           ["Signal", task.signal],

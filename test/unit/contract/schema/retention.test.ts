@@ -18,8 +18,8 @@ it("durations are texts or seconds, and what is left out stays open", () => {
 });
 
 it.each([
-  [{ success: "59m" }, "retention.success must be a duration of at least 1h"],
-  [{ error: "soon" }, "retention.error must be a duration of at least 1h"],
+  [{ success: "59m" }, 'retention.success must be "forever" or a duration of at least 1h'],
+  [{ error: "soon" }, 'retention.error must be "forever" or a duration of at least 1h'],
   [{ error: true }, "retention.error is not a valid duration"],
   [{ keep: "all" }, "retention.keep"],
   [{ max_bytes: "much" }, "retention.max_bytes is not a valid size"],

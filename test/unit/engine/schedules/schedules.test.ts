@@ -168,7 +168,7 @@ test("a shorter interval takes effect at once", async () => {
 test("a backfill runs each past tick once, also when the runs are gone", async () => {
   const { cluster, at, set, ticks, start } = await withSchedule(trio, {
     when: "@every 1h",
-    keepRuns: 2,
+    keepRuns: 3,
   });
   await set({}, true);
   const backfill = (fromHours: number, again = false, isDryRun = false) =>
@@ -183,6 +183,7 @@ test("a backfill runs each past tick once, also when the runs are gone", async (
   expect((await backfill(3)).queued).toHaveLength(3);
   await cluster.pass(second);
   expect(await ticks()).toEqual([-10_800, -7_200, -3_600]);
+  await set({ keepRuns: 2 }, true);
   await cluster.pass(10 * second);
   for (const name of trio) expect(await ticks(name)).toEqual([-7_200, -3_600]);
   expect(await backfill(4)).toMatchObject({ queued: [expect.any(String)], alreadyRun: 3 });

@@ -1,0 +1,41 @@
+import { lstatSync, opendirSync, readFileSync, statSync } from "node:fs";
+
+import { errnoOf } from "../../../core/errors.ts";
+import { isReservedPath } from "../../../core/output/upload-path.ts";
+import { inputListPath } from "../live-files.ts";
+import { type InputList, parseInputs } from "./input-list.ts";
+
+/** About a hundred inputs. More would take too long for a synchronous check. */
+const listBytesMax = 16_384;
+
+/** See `Files.wroteNoFiles`. */
+export function hasOnlyInputs(directory: string): boolean {
+  try {
+    const path = inputListPath(directory);
+    const list = statSync(path, { throwIfNoEntry: false });
+    if (list === undefined) return isUntouched(directory, "");
+    if (list.size > listBytesMax) return false;
+    return isUntouched(directory, "", parseInputs(readFileSync(path, "utf8"), list.mtimeMs));
+  } catch (error) {
+    // Files that cannot be read may be results. A crash can leave a part of the list.
+    if (errnoOf(error, "") !== "" || error instanceof SyntaxError) return false;
+    throw error;
+  }
+}
+
+/** Stops at the first new entry, so the inputs bound its work. */
+function isUntouched(root: string, prefix: string, list?: InputList): boolean {
+  const entries = opendirSync(`${root}/${prefix}`);
+  try {
+    for (let entry = entries.readSync(); entry !== null; entry = entries.readSync()) {
+      const path = prefix + entry.name;
+      if (isReservedPath(path) && !entry.isDirectory()) continue;
+      const input = list?.unchanged(path, lstatSync(`${root}/${path}`));
+      if (input === undefined || input.isRestored) return false;
+      if (entry.isDirectory() && !isUntouched(root, `${path}/`, list)) return false;
+    }
+    return true;
+  } finally {
+    entries.closeSync();
+  }
+}
