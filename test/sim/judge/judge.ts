@@ -31,6 +31,7 @@ import { createScheduleBook } from "./schedule-rules.ts";
 import { createShareRule } from "./share-rule.ts";
 import { createShutdowns } from "./shutdowns.ts";
 import { repeatFault, runsNow, startFault } from "./start-rules.ts";
+import { createStayRule } from "./stay-rule.ts";
 import { createTaskBook, type TaskBook, type TaskFacts } from "./task-facts.ts";
 import { createVotes } from "./votes.ts";
 import { createWitnesses } from "./witnesses.ts";
@@ -108,6 +109,7 @@ export function createJudge(cluster: Cluster): Judge {
   const amendments = createAmendJudge(votes);
   const preemptionFault = createPreemptionRule(tasks, votes);
   const hookFault = createHookRule(votes.isForgotten);
+  const stays = createStayRule(tasks);
   /** Ids of started tasks by submission, and how many there may be. */
   const startedFor = new Map<string, Set<string>>();
   const grantedFor = new Map<string, number>();
@@ -220,6 +222,7 @@ export function createJudge(cluster: Cluster): Judge {
       );
       hold(`${machine.name} writes`, () => preemptionFault(machine, records));
       hold(`${machine.name} writes`, () => isolationFault(machine, records));
+      hold(`${machine.name} writes`, () => stays.synced(operations));
       hold(`${machine.name} writes`, () => hours.synced(machine, operations));
     },
     stopsTasks: shutdowns.begin,
@@ -245,6 +248,7 @@ export function createJudge(cluster: Cluster): Judge {
     },
     retried: (order) => void grantedFor.set(order, (grantedFor.get(order) ?? 0) + 1),
     accepted(asked, task, order) {
+      stays.submitted(task.id);
       hold(`${asked.machine.name} accepts ${task.id}`, () =>
         task.defaultEnv["ORDER"] === order ? undefined : "it is not what was submitted",
       );

@@ -35,6 +35,7 @@ Object.assign(limits, {
   recentRecordsMax: 20,
   ownUploadsMax: 2,
   skippedEntriesMax: 2,
+  stayingTasksMax: 3,
   summaryBlockTasks: 10,
 });
 if (flags.leak) {

@@ -25,7 +25,8 @@ const types = {
 
 /**
  * `rabbit` never restarts, so it is the node to measure. `otter` restarts, `badger` is evacuated,
- * or replaced if `leavesTombstones`, and `spot` is a new temporary node in each shift.
+ * or replaced if `leavesTombstones`, and `spot` is a new temporary node in each shift. `badger` has
+ * no `[retention]`, so the tasks that it accepts stay.
  */
 export async function startSite(leavesTombstones: boolean) {
   const messages = [];
@@ -45,7 +46,7 @@ export async function startSite(leavesTombstones: boolean) {
       onListen: (listener) => roots.add(listener),
     },
     otter: { ...permanent, isLate: true },
-    badger: { ...permanent, isLate: true },
+    badger: { ...permanent, isLate: true, retention: {} },
     spot: { ...permanent, isLate: true, tags: ["spot"], borrowing },
   });
   const at = (act, name = "rabbit") => cluster.ask(name, async (control) => act(control));
@@ -61,7 +62,25 @@ export async function startSite(leavesTombstones: boolean) {
   await schedule(site, "report", { when: "@every 10s", task: { ...plain, ...range(2) } });
   await schedule(site, "broken", { when: "@every 10s", task: failing, keepRuns: 3 });
   await schedule(site, "everywhere", { when: "@every 1h", task: plain, nodes: "all" });
-  return site;
+  return { ...site, model: await trainModel(site) };
+}
+
+/** The oldest task, whose file nobody fetches. */
+async function trainModel(site): Promise<string> {
+  const submission = { ...plain, environment: environmentOf(2_000, [0], false), tags: ["rabbit"] };
+  const { task } = await site.at((control) => control.submit(submission, "local"), "badger");
+  await site.reaches("rabbit", task.id, "RUNNING");
+  site.machines.rabbit.files().write(task.id, "model", "weights");
+  await ends(site, task.id);
+  return task.id;
+}
+
+function assertModelStays({ machines, model }): void {
+  const hasRecord = ["rabbit", "otter", "badger"].every((name) =>
+    machines[name].disk().get("task", model),
+  );
+  if (!hasRecord || machines.rabbit.files().contents(model)["model"] !== "weights")
+    throw new Error("the model was deleted, although nobody has removed it (I60)");
 }
 
 /** Keeps the callbacks of the pending timers in `roots`: some state is known only to a timer. */
@@ -92,6 +111,7 @@ function schedule({ at }, name: string, fields: object) {
 
 /** Throws unless every task ends as it should, so that the workload cannot fade unnoticed. */
 export async function work(site, shift: number): Promise<void> {
+  assertModelStays(site);
   const messagesBefore = site.messages.length;
   const owner = await useTokens(site, shift);
   const submit = async (fields, node?: string) =>

@@ -13,6 +13,17 @@ export const recordBugs: Bugs = {
       },
     ],
   },
+  "result-expires": {
+    what: "a submitted task gets no period, so it is deleted after a week (F110)",
+    story: "a-year-later",
+    changes: [
+      {
+        file: "src/engine/submission/checked-spec.ts",
+        text: "context?.stays ? staying(spec) : spec",
+        fault: "spec",
+      },
+    ],
+  },
   "joined-by-clock": {
     story: "edit-from-future",
     what: "a merge keeps the record with the later wall-clock time (F15)",

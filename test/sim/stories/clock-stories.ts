@@ -84,7 +84,7 @@ const aloneInFuture: Story = {
   async tell(scene) {
     const [server, desk] = (await begin(scene)) as [Machine, Machine];
     const order = orderOf("plain", "order");
-    const { task } = await scene.ask(server, (control) => control.submit(order, "user"));
+    const { task } = await scene.ask(server, (control) => control.submit(order, "queue orders"));
     await scene.pass(5_000);
     server.stopDaemon(false);
     await scene.pass(30_000, () => !server.hasDaemon());
@@ -100,7 +100,25 @@ const aloneInFuture: Story = {
   },
 };
 
+/** Nobody looks at a result for over a year. */
+const aYearLater: Story = {
+  machines: 3,
+  async tell(scene) {
+    const machines = await begin(scene);
+    const [machine] = machines;
+    const askedAt = scene.world.timeline.now();
+    const order = orderOf("plain", "order");
+    const { task } = await scene.ask(machine, (control) => control.submit(order, "user"));
+    scene.world.judge.accepted({ machine, askedAt }, task, "order");
+    await scene.pass(5_000);
+    for (const { clock } of machines) clock.set(14 * aMonthMs);
+    await scene.pass(70_000);
+    await scene.rest();
+  },
+};
+
 export const clockStories = {
+  "a-year-later": aYearLater,
   "slow-neighbour": slowNeighbour,
   "alone-in-future": aloneInFuture,
   "fast-clock": fastClock,
