@@ -23,6 +23,7 @@ import { split } from "./groups/split.ts";
 import { stepScaling } from "./groups/step-scaling.ts";
 import { backup } from "./growth/backup.ts";
 import { growth } from "./growth/growth.ts";
+import { kept } from "./growth/kept.ts";
 import { keeperStarts } from "./keeper-starts.ts";
 import { latency } from "./latency.ts";
 import { overload } from "./load/overload.ts";
@@ -57,6 +58,7 @@ await runBench([
   memory,
   footprint,
   growth,
+  kept,
   backup,
   sizedPicks,
   owners,

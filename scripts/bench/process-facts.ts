@@ -31,3 +31,8 @@ export function memoryMb(pid: number) {
     anonymous: of("Anonymous"),
   };
 }
+
+/** The bytes that a process has caused to be written to disks so far. */
+export function writtenBytes(pid: number): number {
+  return Number(/^write_bytes: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]);
+}

@@ -13,17 +13,19 @@ export const silentLog = { debug() {}, info() {}, warn() {}, error() {} };
 /** The numbers of seeded tasks begin here: far above those of any real one. */
 const firstSeq = 1_000_000;
 
-/** A million tasks then fit into the default retention of a week. */
+/** A million tasks then fit into the week in which no limit deletes them. */
 const spacingMs = 500;
 
 /**
  * Adds `count` copies of a finished task to a stopped node, which gives real records without
  * running that many commands. `seeded` is the number of copies that it already has.
+ * `vary` changes each copy.
  */
 export async function seedFinished(
   storeDirectory: string,
   count: number,
   seeded = 0,
+  vary: (record: TaskRecord, number: number) => TaskRecord = (record) => record,
 ): Promise<void> {
   const store = await openLevelStore(
     { log: silentLog },
@@ -37,7 +39,8 @@ export async function seedFinished(
     let written = Promise.resolve();
     for (let index = 0; index < count; index += 1) {
       const number = seeded + index + 1;
-      operations.push(...copyOf(pattern, firstSeq + number, number * spacingMs - ageMs));
+      const varied = { ...pattern, record: vary(pattern.record, number) };
+      operations.push(...copyOf(varied, firstSeq + number, number * spacingMs - ageMs));
       if (operations.length < limits.batchOperationsMax && index < count - 1) continue;
       await written;
       written = store.write(operations);

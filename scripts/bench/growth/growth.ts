@@ -116,7 +116,7 @@ async function speedOf(node: BenchNode, count: number) {
 }
 
 /** Pages of 50 at either end and at offsets all over the list, by state, and the total count. */
-async function listP99(node: BenchNode, tasks: number, quick: boolean): Promise<number> {
+export async function listP99(node: BenchNode, tasks: number, quick: boolean): Promise<number> {
   const connection = connect(node.url);
   const rounds = quick ? 20 : 200;
   const times: number[] = [];
