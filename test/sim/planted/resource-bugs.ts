@@ -62,8 +62,8 @@ export const resourceBugs: Bugs = {
     changes: [
       {
         file: "src/engine/dispatch/complete.ts",
-        text: "return concludeVoided(deps, id, attempt);",
-        fault: "return;",
+        text: "withdraw();\n        return concludeVoided(deps, id, attempt);",
+        fault: "withdraw();\n        return;",
       },
     ],
   },
