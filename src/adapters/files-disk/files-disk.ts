@@ -87,6 +87,8 @@ export function createDiskFiles(
   };
 }
 
+const droppedMax = 1_000;
+
 interface PreparationDeps {
   readonly log: Log;
   readonly blobs: Blobs;
@@ -98,6 +100,8 @@ function preparation(
   taskOwner: TaskOwner | undefined,
 ): Pick<Files, "prepare" | "dropSpareFiles"> {
   const drops = new Set<Promise<void>>();
+  /** A task that waits for room asks again and again, and each time would read its checkpoint. */
+  const dropped = new Set<string>();
 
   async function fill(planned: DirectoryPlan, isNew: boolean): Promise<void> {
     const path = directories.pathOf(planned.id);
@@ -129,14 +133,18 @@ function preparation(
       const hasContents = !isEmpty(plan) || plan.manifest || plan.unsaved;
       if (!isNew || hasContents || taskOwner) await fill(plan, isNew);
     },
-    dropSpareFiles(id, attempt, spare) {
+    async dropSpareFiles(id, attempt, spare) {
+      const key = JSON.stringify([id, attempt, spare]);
+      if (dropped.has(key)) return;
       const done = directories.inTurn(id, async () => {
         const { dropSpareFiles } = await checkpointFiles();
         const path = directories.pathOf(id, attempt);
         await guarded(path, () => dropSpareFiles(blobs, path, spare));
       });
       drops.add(done);
-      return done.finally(() => drops.delete(done));
+      await done.finally(() => drops.delete(done));
+      if (dropped.size >= droppedMax) dropped.clear();
+      dropped.add(key);
     },
   };
 }
