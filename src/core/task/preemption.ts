@@ -1,12 +1,17 @@
 // @see docs/protocol.md#preemption
 
 import type { Preemption, TaskRecord } from "../record/record.ts";
-import type { Outcome, Value } from "../register/value.ts";
+import { isStopping, type Outcome, type Value } from "../register/value.ts";
 import { checkpointAdvice, losesLongRun } from "./starts-over.ts";
 
 /** Set if the last attempt is being preempted, or was. */
 export function currentPreemption({ preemption, decided }: TaskRecord): Preemption | undefined {
   return preemption?.attempt === decided.value.n ? preemption : undefined;
+}
+
+/** Whether a cancel or a preemption has told this attempt to stop. */
+export function isToldToStop({ preemption, decided: { value } }: TaskRecord, attempt: number) {
+  return preemption?.attempt === attempt || (value.n === attempt && isStopping(value));
 }
 
 export function describePreempter({ by, drain }: Preemption): string {

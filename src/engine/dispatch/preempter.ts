@@ -25,11 +25,13 @@ interface PreempterDeps {
  * @see docs/protocol.md#preemption
  */
 export interface Preempter extends Resettable {
-  /** Call this when an attempt has started here, or was adopted. */
+  /** Call this when an attempt is being prepared here, has started, or was adopted. */
   started(record: TaskRecord): void;
 }
 
 const intervalMs = 1_000;
+/** An attempt that takes longer to start is probably fetching files, and yields without running. */
+const startMsMax = 2_000;
 /** Between two preemptions for one task, which may be unable to start for an unknown reason. */
 const repeatBackoffMs = { first: 2_000, max: 3_600_000 };
 
@@ -83,7 +85,8 @@ function preempt(state: State, { task, victims }: Start): void {
   const { ports, replica } = state.deps;
   const waiting = replica.live(task.id);
   if (victims.length === 0 || waiting === undefined) return;
-  if (victims.some(({ startedAt }) => startedAt === undefined)) return;
+  if (victims.some(({ id, startedAt }) => startedAt === undefined && !isSlowToStart(state, id)))
+    return;
   const { ended } = waiting.working.decided.value;
   const [last, now] = [state.repeats.get(waiting), ports.clock.monotonic()];
   const { count = 0, notBefore = now } = last && last.ended === ended ? last : {};
@@ -91,6 +94,11 @@ function preempt(state: State, { task, victims }: Start): void {
   const next = now + backoffMs(repeatBackoffMs, count);
   state.repeats.set(waiting, { ended, count: count + 1, notBefore: next });
   for (const { id } of victims) mark(state, id, { by: task.id });
+}
+
+function isSlowToStart({ deps: { ports, runs } }: State, id: TaskId): boolean {
+  const claimedBefore = ports.clock.now() - startMsMax;
+  return runs.ofTask(id).some((run) => !run.launched && run.journal.startedAt < claimedBefore);
 }
 
 /** An attempt that is still starting wakes the preempter again once it runs. */

@@ -18,6 +18,8 @@ import type { Needs } from "../../core/spec/needs.ts";
 import { isSubmittedType, refusesFiles, runTypeName } from "../../core/spec/submitted-file.ts";
 import { attemptKey, type JournalStarting, noBootId } from "../../core/store/journal.ts";
 import { type TypeEntry, clashingFile } from "../../core/task-type/type-entry.ts";
+import { isToldToStop } from "../../core/task/preemption.ts";
+import type { DirectoryPlan } from "../../ports/files.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { TaskCredentialDeps } from "../access/task-credential.ts";
@@ -179,7 +181,8 @@ export async function fillDirectory(
       await files.prepare({ ...directory, account, files: [], include: [] });
       return { kind: "skipped", reason: `skipped: ${plan.creates} exists` };
     }
-    const uploads = await fetchUploads(deps, task, plan.directory.files);
+    const uploads = await fetchUnlessStopped(deps, task, plan.directory);
+    if (uploads === "stopped") return { kind: "unstarted" };
     if (uploads === undefined) return { kind: "incomplete" };
     const last = lastRunHere(deps, planned);
     if (last !== undefined) await freeLastAttempt(deps, planned, last);
@@ -241,6 +244,20 @@ async function isCreated(deps: AttemptPlanDeps, person: Person, path: string): P
   return isComplete(writersOf(deps, path), person.account);
 }
 
+/** A transfer can take hours. It goes on without the attempt, and the next one here joins it. */
+async function fetchUnlessStopped(
+  deps: AttemptPlanDeps,
+  task: LiveTask,
+  { files, attempt }: DirectoryPlan,
+) {
+  if (files.length === 0) return files;
+  const stopped = Promise.withResolvers<"stopped">();
+  const unwatch = deps.replica.watch(task.id, (record) => {
+    if (isToldToStop(record, attempt)) stopped.resolve("stopped");
+  });
+  return Promise.race([fetchUploads(deps, task, files), stopped.promise]).finally(unwatch);
+}
+
 /**
  * Fetches missing uploads, and returns all of them with their lists expanded. Undefined if an
  * unreachable node may have one that is missing.
@@ -251,7 +268,6 @@ async function fetchUploads(
   { id, working }: LiveTask,
   wanted: readonly FileReference[],
 ): Promise<readonly FileReference[] | undefined> {
-  if (wanted.length === 0) return wanted;
   const files = await withSlicesCut(deps, wanted);
   if (files === undefined) return undefined;
   // A cluster type's included files are on the voters of its own record.

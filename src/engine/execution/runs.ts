@@ -117,7 +117,7 @@ export interface RunCallbacks {
   incomplete(id: TaskId, attempt: number): void;
   /** Returns `maxRunning` if the attempt must wait in the keeper for a slot. */
   launching(id: TaskId, attempt: number, worker: Worker): number | undefined;
-  /** An attempt has started, or was adopted. */
+  /** An attempt is being prepared, has started, or was adopted. */
   running(record: TaskRecord): void;
   /** A task on this node has reported its progress. */
   progressed(id: TaskId, progress: Progress): void;
@@ -264,6 +264,7 @@ async function launch(
   const { traits } = drivers.of(journal);
   const run: Run = { id: task.id, attempt, worker, journal, traits, launched: false };
   add(state, run);
+  state.running(task.working);
   const prepared = await prepare(state, claim, run, directory);
   // Acquire the lease only now: preparing the directory can be slow, and the keeper times the lease
   // from the launch.
@@ -282,7 +283,7 @@ async function launch(
   if (prepared.kind === "incomplete") return state.incomplete(run.id, attempt);
   if (prepared.kind === "unprepared") return state.unstarted(run.id, attempt, prepared);
   if (prepared.kind === "abandoned" || plan.kind === "impossible") return;
-  if (prepared.kind !== "ready" || leaseMs === undefined || isLeaving(state)) {
+  if (prepared.kind !== "ready" || leaseMs === undefined || mustYield(state, task, attempt)) {
     return state.unstarted(run.id, attempt);
   }
   run.launched = true;
@@ -311,8 +312,9 @@ async function prepare(
   return deps.startHooks.run({ task, attempt, worker, request: plan.request, plan, signal });
 }
 
-/** Tasks are released at shutdown, so that other nodes need not wait for this one to return. */
-function isLeaving({ deps: { session, members } }: State): boolean {
+/** A preempted task is released, and so is any at shutdown, so that no other node waits for it. */
+function mustYield({ deps: { session, members } }: State, task: LiveTask, attempt: number) {
+  if (task.working.preemption?.attempt === attempt) return true;
   return session.phase === "stopping" && !members.isAlone();
 }
 

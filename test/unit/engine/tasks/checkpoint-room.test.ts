@@ -17,7 +17,7 @@ const full = () => noRoom("the node", 300e6, 100e6);
 
 async function start(names = trio, member = {}) {
   const lacksRoom = { toPrepare: new Set<string>(), toSave: new Set<string>() };
-  const hooks = { beforeKeep: async () => {} };
+  const hooks = { beforeKeep: async () => {}, beforeFetch: async () => {} };
   const directories = new Map(names.map((name) => [name, new Map<string, [string, number]>()]));
   const epochs: number[] = [];
   let peak = 0;
@@ -37,6 +37,10 @@ async function start(names = trio, member = {}) {
       directories.get(name).set(`${plan.id} ${plan.attempt}`, [plan.id, plan.attempt]);
       await files.prepare(plan);
       measure(name);
+    },
+    async checkBlob(sha256) {
+      await hooks.beforeFetch();
+      return files.checkBlob(sha256);
     },
     async keepBlob(sha256) {
       measure(name);
@@ -188,6 +192,21 @@ describe("an attempt that cannot be prepared", () => {
     for (let round = 0; round < 3; round += 1)
       expect(await lab.ended(await lab.train(fields))).toMatchObject({ state: "SUCCESS" });
     expect(lab.runs.filter(({ node }) => !withRoom.includes(node))).toEqual([]);
+  });
+
+  it("keeps its claim during a slow transfer, unless it is preempted", async () => {
+    const lab = await start(["rabbit"], { slots: 1 });
+    const transfer = Promise.withResolvers<void>();
+    lab.hooks.beforeFetch = () => transfer.promise;
+    const task = await lab.train({ preemptible: true, retries: 1 });
+    await lab.pass(600_000);
+    expect(await lab.find(task)).toMatchObject({ state: "CLAIMED", attempt: 2 });
+    const urgent = await lab.job("urgent");
+    await lab.pass(3_000);
+    expect((await lab.find(urgent)).state).toBe("SUCCESS");
+    transfer.resolve();
+    await lab.ended(task);
+    expect(lab.epochs).toEqual([0, 1]);
   });
 
   it("keeps no node of a gang that needs the full one", async () => {
