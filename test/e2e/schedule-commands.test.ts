@@ -244,3 +244,11 @@ test("schedule show keeps the lines of a script", async () => {
     /^command( +)echo one # first\n +\n {9}\1echo two$/m,
   );
 });
+
+test("schedule ls says why a schedule is stuck, beside its table", async () => {
+  await output("blanket schedule add far @yearly -t far -- true");
+  const { out, err } = await typed("blanket schedule ls");
+  expect(out).toMatch(/^far .*stuck/m);
+  expect(err).toMatch(/^far is stuck: .*tag far.*`blanket why far`/m);
+  await output("blanket schedule rm far");
+});

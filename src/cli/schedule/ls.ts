@@ -1,3 +1,6 @@
+import type { ScheduleView } from "../../core/schedule/view.ts";
+import { harmless } from "../../present/harmless.ts";
+import { conditionOf } from "../../present/schedule.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -6,7 +9,7 @@ import { connectionFlags, jsonFlag, outputFlag, ownerFlags } from "../flags/flag
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { print, printColoured } from "../terminal/terminal.ts";
+import { print, printColoured, say } from "../terminal/terminal.ts";
 import { renderSchedules } from "./render-list.ts";
 import { quietFlag } from "./report.ts";
 
@@ -34,6 +37,19 @@ export class ScheduleLs extends Command {
     }
     if (schedules.length === 0) return print("no schedules\n");
     const screen = { ...readScreen(process.env), now: Date.now() };
-    return printColoured(renderSchedules(schedules, screenFor(screen, form)));
+    await printColoured(renderSchedules(schedules, screenFor(screen, form)));
+    sayWhyStuck(schedules);
   }
+}
+
+/** An outage can affect every schedule, and the table already marks them all. */
+const explainedMax = 3;
+
+function sayWhyStuck(schedules: readonly ScheduleView[]): void {
+  const stuck = schedules.filter((schedule) => conditionOf(schedule) === "stuck");
+  for (const { name, reason, advice = [`See \`blanket why ${name}\`.`] } of stuck.slice(
+    0,
+    explainedMax,
+  ))
+    say(harmless(`${name} is stuck: ${reason}. ${advice.join(" ")}`));
 }

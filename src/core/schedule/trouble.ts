@@ -88,6 +88,14 @@ export function hungAfterMs(successDurationsMs: readonly number[]): number {
   return Math.max(45_000, 1.5 * Math.max(...successDurationsMs));
 }
 
+/** `id` is the run's short id. */
+export function hungRunAdvice(id: string): readonly string[] {
+  return [
+    `If \`blanket logs ${id}\` shows that it hangs, stop it with \`blanket cancel ${id}\`.`,
+    "To stop such runs automatically, give the schedule a timeout.",
+  ];
+}
+
 /** What one node has seen of a schedule, and whom it must tell. */
 export interface Watch {
   readonly to: readonly string[];

@@ -11,6 +11,7 @@ import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import {
   hungAfterMs,
+  hungRunAdvice,
   overdueAfterMs,
   overdueTrouble,
   quorumAdvice,
@@ -213,8 +214,9 @@ function hung(
   const graceMs = run.decided.value.phase === "OPEN" ? wakeGraceMs(deps, run.decided.spec) : 0;
   if (deps.scheduleClock.now(name) - run.createdAt < limitMs + graceMs) return undefined;
   const limit = formatDuration(Math.round(limitMs / 1_000) * 1_000);
-  const reason = `its run ${run.id.slice(0, shortIdDigits)} has run for more than ${limit}, and keeps later ticks from starting`;
-  return { cause: "overlap", tick, reason };
+  const id = run.id.slice(0, shortIdDigits);
+  const reason = `its run ${id} has run for more than ${limit}, and keeps later ticks from starting`;
+  return { cause: "overlap", tick, reason, advice: hungRunAdvice(id) };
 }
 
 /** A single `@always` run on a lost node. It may still be going, so no other one starts. */

@@ -152,6 +152,27 @@ test("a restart repeats no alarm, and trouble after a recovery is a new one", as
   expect(events()).toEqual(["missed", "recovery", "missed"]);
 });
 
+test.each(["skip", "queue"])(
+  "a hung run goes on under %s, and the alarm names cancel",
+  async (overlap) => {
+    const { script, schedule, started, pass, show, sent, find } = await start();
+    script.job = { runMs: day };
+    await schedule({ when: "@every 5m", overlap });
+    await pass(5 * minute);
+    const run = await started("job");
+    await pass(4 * minute);
+    expect(sent).toEqual([]);
+    await pass(90 * second);
+    const command = expect.stringContaining(`blanket cancel ${run.id.slice(0, 8)}`);
+    expect(await show()).toMatchObject({
+      cause: "overlap",
+      advice: expect.arrayContaining([command]),
+    });
+    expect(sent).toMatchObject([{ event: "missed", reason: command }]);
+    expect(await find(run)).toMatchObject({ state: "RUNNING", timeout: 0 });
+  },
+);
+
 test("a run that outlasts its interval, as it always does, is not hung", async () => {
   const { script, schedule, pass, events } = await start();
   script.job = { runMs: 40 * second };
