@@ -16,6 +16,7 @@ import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
+import { timeOutSoon } from "../support/time-out.ts";
 
 let rabbit: TestNode;
 let otter: TestNode;
@@ -41,9 +42,13 @@ test("other fields are refused, and a shorter timeout stops the task", async () 
   const refused = await edit(id, "--name", "other", "--priority", "3");
   expect(refused.code).not.toBe(0);
   expect(refused.err).toContain("name, labels or timeout");
-  expect(await edit(id, "--name", "short", "--timeout", "1s")).toMatchObject({ code: 0 });
+  const passed = await edit(id, "--timeout", "1ms");
+  expect(passed.code).not.toBe(0);
+  expect(passed.err).toContain(`blanket cancel ${id.slice(0, 8)}`);
+  expect(await edit(id, "--name", "short", "--timeout", "1h")).toMatchObject({ code: 0 });
+  await timeOutSoon(otter, id);
   const ended = await otter.reaches(id, "TIMEDOUT");
-  expect(ended).toMatchObject({ name: "short", timeout: 1, priority: 0, revision: 1, attempt: 1 });
+  expect(ended).toMatchObject({ name: "short", priority: 0, revision: 2, attempt: 1 });
 });
 
 test("the task of an external worker refuses a timeout, but takes a name", async () => {

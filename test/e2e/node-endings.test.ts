@@ -16,6 +16,7 @@ import { isAlive, processesWith } from "../support/keeper.ts";
 import { needs } from "../support/needs.ts";
 import { killKeeper, startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask, endOf } from "../support/tasks.ts";
+import { timeOutSoon } from "../support/time-out.ts";
 
 const finals = ["SUCCESS", "ERROR", "TIMEDOUT", "STOPPED", "EXPIRED", "SKIPPED", "LOST"];
 
@@ -159,9 +160,9 @@ describe("a timeout", () => {
     // The timeout is set late, because it must not come before the trap.
     const task = await running("slow", 2, deaf("slow"), { type: "impatient" });
     await eventually("both run", async () => (await stdoutOf(task.id)) === "sleeping\nsleeping\n");
-    await node.request("PATCH", `/task/${task.id}`, { timeout: "500ms" });
+    await timeOutSoon(node, task.id);
     const end = await node.reaches(task.id, "TIMEDOUT");
-    expect(end).toMatchObject({ signal: "SIGKILL", exitCode: null, timeout: 0.5 });
+    expect(end).toMatchObject({ signal: "SIGKILL", exitCode: null });
     expect(alive("slow")).toEqual([]);
   });
 

@@ -7,6 +7,7 @@ import { expect, it } from "vitest";
 import { eventually } from "../support/eventually.ts";
 import { needs, needsNamespaces } from "../support/needs.ts";
 import { printedCommands } from "../support/printed-commands.ts";
+import { timeOutSoon } from "../support/time-out.ts";
 import { type Lab, page, startLab } from "./lab.ts";
 
 needsNamespaces();
@@ -35,7 +36,7 @@ it("Lightning resumes after a preemption, a drain and a timeout, and finishes", 
   await shell.run("blanket uncordon otter && blanket drain rabbit");
   await trains(3);
   await expectCharts(lab, 3);
-  await shell.run("blanket edit train --timeout 1s");
+  await timeOutSoon(node, id);
   const { attempts } = await node.reaches(id, "TIMEDOUT");
   expect(attempts.map((attempt) => attempt.node)).toEqual(["rabbit", "rabbit", "otter"]);
 

@@ -118,7 +118,11 @@ export const question = Type.Union([
     ),
   }),
   Type.Object({ kind: Type.Literal("wake"), id: nodeId }),
-  Type.Object({ kind: Type.Literal("retimable"), id: taskId }),
+  Type.Object({
+    kind: Type.Literal("retimable"),
+    id: taskId,
+    timeoutMs: Type.Optional(milliseconds),
+  }),
   Type.Object({ kind: Type.Literal("holding"), hashes: texts }),
   Type.Object({ kind: Type.Literal("account"), name: text }),
   Type.Object({ kind: Type.Literal("directory"), path: text, account: Type.Optional(text) }),

@@ -100,7 +100,7 @@ export type NodeRequest =
       readonly part?: Omit<ArchivePart, "withHistory" | "withoutBackups" | "lacks">;
     }
   /** Responds with `done` if the timeout of this running task can change. Needs `amend`. */
-  | { readonly kind: "retimable"; readonly id: TaskId }
+  | { readonly kind: "retimable"; readonly id: TaskId; readonly timeoutMs?: number }
   /** Asks the node to wake a machine on its subnet. */
   | { readonly kind: "wake"; readonly id: NodeId }
   /** How much of these blobs the node has. */

@@ -110,7 +110,7 @@ async function dispatch(
     case "checkpoint":
       return { kind: "records", records: [fitToFrame(await deps.checkpoints.store(request))] };
     case "retimable":
-      assertRetimable(deps, request.id);
+      assertRetimable(deps, request.id, request.timeoutMs);
       return { kind: "done" };
     case "evacuation":
       return { kind: "evacuation", progress: await evacuationProgress(deps) };

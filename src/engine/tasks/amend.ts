@@ -1,8 +1,9 @@
 // Edits of a running task. They change only fields that do not decide what this attempt runs.
 
+import { formatDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
-import type { NodeId, TaskId } from "../../core/ids.ts";
+import { type NodeId, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { noTimeLimit, type Occupant, without } from "../../core/placement/host.ts";
 import { backfillMsMax, isKeptFrom } from "../../core/placement/kept-room.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -59,6 +60,8 @@ export function amendedSpec(deps: AmendDeps, record: TaskRecord, edit: TaskEdit)
     const message = `${id} is running, so its timeout cannot be cleared; give a duration, or 0 for none.`;
     throw new BlanketError("TRANSITION_ILLEGAL", message, { id, state: ownState(record) });
   }
+  // The owner checks this too, by its own clock, unless it runs an older release.
+  assertNotPassed(id, edit.timeoutMs, record.started[decided.value.n]?.at, deps.members.time());
   assertNodeSupports(deps, decided.spec);
   const spec = editSpec(decided.spec, edit);
   const added = { requires: missingFeatures(spec, decided.spec.requires) };
@@ -66,6 +69,23 @@ export function amendedSpec(deps: AmendDeps, record: TaskRecord, edit: TaskEdit)
   // An owner that is away still ends this attempt.
   if (decided.value.phase === "CLAIMED") assertMemberSupports(deps, decided.value.owner, added);
   return spec;
+}
+
+/** People take `30m` for more time, or `2` for hours. @throws FIELD_INVALID */
+function assertNotPassed(
+  id: TaskId,
+  timeoutMs: number | undefined,
+  startedAt: number | undefined,
+  now: number,
+): void {
+  if (!timeoutMs || startedAt === undefined || now < startedAt + timeoutMs) return;
+  const short = id.slice(0, shortIdDigits);
+  const ran = formatDuration(Math.ceil((now - startedAt) / 1_000) * 1_000);
+  throw new BlanketError(
+    "FIELD_INVALID",
+    `a timeout counts from the start, and ${short} has already run for ${ran}, so ${formatDuration(timeoutMs)} would stop it at once; give a longer one, or stop it with \`blanket cancel ${short}\`.`,
+    { id, field: "timeout" },
+  );
 }
 
 /**
@@ -107,9 +127,14 @@ function isBackfill(room: AnnouncedRoom, record: TaskRecord, occupant: Occupant,
 }
 
 /** Asks the owner whether it can apply a new timeout. @throws FEATURE_UNSUPPORTED, NODE_AWAY */
-export async function askOwner(deps: AmendDeps, owner: NodeId, id: TaskId): Promise<void> {
-  if (owner === deps.options.nodeId) assertRetimable(deps, id);
-  else await callNode(deps, owner, { kind: "retimable", id }, "done");
+export async function askOwner(
+  deps: AmendDeps,
+  owner: NodeId,
+  id: TaskId,
+  timeoutMs: number,
+): Promise<void> {
+  if (owner === deps.options.nodeId) assertRetimable(deps, id, timeoutMs);
+  else await callNode(deps, owner, { kind: "retimable", id, timeoutMs }, "done");
 }
 
 /** If a run is older than its timeout and longest stop together, the clock has jumped. */
@@ -119,14 +144,19 @@ function isInGrace({ startedAt, journal, timeoutMs = journal.timeoutMs }: Run, n
   return overMs >= 0 && overMs <= longestStopMs(journal.killGraceMs);
 }
 
-/** Runs on the task's owner. @throws FEATURE_UNSUPPORTED, TRANSITION_ILLEGAL */
-export function assertRetimable({ runs, ports, options }: RetimeDeps, id: TaskId): void {
+/** Runs on the task's owner. @throws FEATURE_UNSUPPORTED, FIELD_INVALID, TRANSITION_ILLEGAL */
+export function assertRetimable(
+  { runs, ports, options }: RetimeDeps,
+  id: TaskId,
+  timeoutMs?: number,
+): void {
   for (const run of runs.ofTask(id)) {
     const { attempt, traits, journal } = run;
     if (traits.isLocal && isInGrace(run, ports.clock.now())) {
       const message = `${id} has reached its timeout and is being stopped; use \`blanket retry --timeout\` when it has ended.`;
       throw new BlanketError("TRANSITION_ILLEGAL", message, { id, state: "RUNNING" });
     }
+    assertNotPassed(id, timeoutMs, run.startedAt, ports.clock.now());
     if (traits.isLocal && ports.runner.canRetime?.(id, attempt) !== false) continue;
     const why = traits.isLocal
       ? `it runs under the keeper of an older version on ${options.name}`

@@ -354,7 +354,8 @@ async function prepare(
   await checkEdited(deps, spec, edit);
   if (spec.progress === undefined) assertSpecSize(spec);
   if (value.phase === "CLAIMED") {
-    if (edit.timeoutMs !== undefined) await askOwner(deps, value.owner, record.id);
+    const { timeoutMs } = edit;
+    if (typeof timeoutMs === "number") await askOwner(deps, value.owner, record.id, timeoutMs);
     return;
   }
   const { files = [] } = edit;

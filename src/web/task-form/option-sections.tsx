@@ -12,6 +12,8 @@ interface OptionsProps {
   readonly texts: Texts;
   /** What applies if an option is empty. */
   readonly defaults: Texts;
+  /** They replace the usual hints. */
+  readonly hints?: Texts;
   readonly problems: Problems | undefined;
   readonly onChange: (texts: Texts, name: OptionName) => void;
   /** Its section is unfolded at first. */
@@ -103,7 +105,7 @@ export function OptionField(props: OptionsProps & { readonly name: OptionName })
     );
   }
   return (
-    <Field label={label} hint={hintOf(name)} problem={problems?.[name]}>
+    <Field label={label} hint={props.hints?.[name] ?? hintOf(name)} problem={problems?.[name]}>
       {(control) => {
         if (choices) {
           return (

@@ -15,6 +15,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { launcher } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { needs } from "../../support/needs.ts";
+import { timeOutSoon } from "../../support/time-out.ts";
 import { markedSleep, readAll, secret, usePair } from "./pair.ts";
 
 const vault = `secrets = ["PASSWORD"]\ncommand = "exec sleep 600"`;
@@ -195,7 +196,7 @@ print("got", int(signal.sigwait([signal.SIGUSR1])))`;
   test("output survives a timeout", async () => {
     const { id } = await running(`python3 -c 'import time; print("kept"); time.sleep(600)'`);
     await logs(id, "kept");
-    await pair.cli.output("edit", id, "--timeout", "1s");
+    await timeOutSoon(pair.entry, id);
     await pair.entry.reaches(id, "TIMEDOUT");
     expect(await log(id)).toBe("kept\n");
   });

@@ -77,7 +77,12 @@ test("a running task shows its ports and commands, and can be edited", async ({ 
     "Checkpoint paths",
     "Labels",
   ]);
+  await dialog.getByLabel("Timeout").fill("1ms");
+  await dialog.getByText("from its start has passed").waitFor();
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await dialog.getByText(`blanket cancel ${short(id)}`).waitFor();
   await dialog.getByLabel("Timeout").fill("5h");
+  await dialog.getByText(/5h from its start ends at .*, in 4h/).waitFor();
   await dialog.getByRole("button", { name: "Save" }).click();
   await dialog.waitFor({ state: "detached" });
   expect(await node.task(id)).toMatchObject({

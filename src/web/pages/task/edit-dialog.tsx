@@ -13,7 +13,15 @@ import { optionProblems } from "../../task-form/texts.ts";
 import { VariableRows } from "../../task-form/variable-rows.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { toast } from "../../ui/overlays.tsx";
-import { changesOf, describeChanges, draftOf, editableOptions, isUnderWay } from "./edit.ts";
+import { fullTime, now } from "../../ui/time.tsx";
+import {
+  changesOf,
+  describeChanges,
+  describeEnd,
+  draftOf,
+  editableOptions,
+  isUnderWay,
+} from "./edit.ts";
 
 /** @throws TASK_CHANGED if the task is no longer at this revision */
 export function patchTask(
@@ -25,6 +33,15 @@ export function patchTask(
 
 const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: "nearest" });
 
+function Refusal({ message }: { readonly message: string | undefined }) {
+  if (message === undefined) return null;
+  return (
+    <p ref={reveal} class="notice" data-tone="danger" role="alert">
+      {message}
+    </p>
+  );
+}
+
 export function EditDialog(props: { readonly task: TaskView; readonly onClose: () => void }) {
   const [opened] = useState(() => draftOf(props.task));
   const [draft, setDraft] = useState(opened);
@@ -34,6 +51,7 @@ export function EditDialog(props: { readonly task: TaskView; readonly onClose: (
   const [isBusy, setBusy] = useState(false);
   const form = useFocusOnProblem<HTMLDivElement>(refusal);
   const names = editableOptions(seen, isRestricted());
+  const end = describeEnd(seen, draft.options.timeout, now.value, (at) => fullTime.format(at));
 
   async function explain(error: unknown): Promise<string> {
     if (!(error instanceof BlanketError && error.code === "TASK_CHANGED")) return messageOf(error);
@@ -77,16 +95,17 @@ export function EditDialog(props: { readonly task: TaskView; readonly onClose: (
             names={names}
             texts={draft.options}
             defaults={{ timeout: "As in its type", killGrace: "As in its type" }}
+            hints={end === undefined ? {} : { timeout: end }}
             problems={refusal.problems}
-            onChange={(options) => setDraft((last) => ({ ...last, options }))}
+            onChange={(options, name) => {
+              setDraft((last) => ({ ...last, options }));
+              // The problem would hide the hint for the new value.
+              if (refusal.problems?.[name] !== undefined) setRefusal({});
+            }}
           />
         </div>
       </div>
-      {refusal.message !== undefined && (
-        <p ref={reveal} class="notice" data-tone="danger" role="alert">
-          {refusal.message}
-        </p>
-      )}
+      <Refusal message={refusal.message} />
     </Dialog>
   );
 }

@@ -1,5 +1,7 @@
+import { formatDuration, parseDuration } from "../../../core/duration.ts";
 import { groupEditable } from "../../../core/task/edit.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { shortDuration } from "../../../present/times.ts";
 import {
   changedOptions,
   invalid,
@@ -25,6 +27,22 @@ export function draftOf(task: TaskView): Draft {
 
 export function isUnderWay({ group, state }: TaskView): boolean {
   return group === null && (state === "CLAIMED" || state === "RUNNING");
+}
+
+/** What the timeout in the form means for a running task. Undefined while it is no duration. */
+export function describeEnd(
+  task: TaskView,
+  timeout: string | undefined,
+  now: number,
+  formatTime: (at: number) => string,
+): string | undefined {
+  const timeoutMs = parseDuration(timeout?.trim() ?? "");
+  if (!isUnderWay(task) || task.startedAt === null || timeoutMs === undefined) return undefined;
+  if (timeoutMs === 0) return "No timeout will stop it.";
+  const endsAt = Date.parse(task.startedAt) + timeoutMs;
+  const counted = `${formatDuration(timeoutMs)} from its start`;
+  if (endsAt <= now) return `${counted} has passed. To stop the task, cancel it.`;
+  return `${counted} ends at ${formatTime(endsAt)}, in ${shortDuration(endsAt - now)}.`;
 }
 
 export function editableOptions(task: TaskView, isRestricted: boolean): OptionName[] {

@@ -52,3 +52,17 @@ test("a spec says that it has no timeout while an older node may return", async 
   await cluster.apply("own", 'command = "x"\ntimeout = "1h"');
   expect(await cluster.find(task)).toMatchObject({ timeout: 0 });
 });
+
+test("an edit cannot stop a member or a step by a timeout that has passed", async () => {
+  const cluster = await startGroupCluster();
+  cluster.script["slow"] = { runMs: 60_000 };
+  await cluster.job("slow", range(1));
+  await cluster.workflow('steps.a.command = "slow"');
+  await cluster.pass(30_000);
+  expect(cluster.runs).toHaveLength(2);
+  for (const run of cluster.runs) {
+    const edit = (timeoutMs) => cluster.at((control) => control.edit(run.id, { timeoutMs }));
+    await expect(edit(2_000)).rejects.toMatchObject({ code: "FIELD_INVALID" });
+    expect(await edit(hourMs)).toMatchObject({ state: "RUNNING", timeout: 3_600 });
+  }
+});

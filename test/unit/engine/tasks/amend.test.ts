@@ -107,6 +107,20 @@ it("refuses more time for a task that its timeout is already stopping", async ()
   expect(await find(second)).toMatchObject({ state: "RUNNING", timeout: 2 });
 });
 
+it("refuses a timeout that has passed, and names cancel", async () => {
+  const { world, id, edit, find, pass } = await startTask("plain");
+  await pass(5_000);
+  for (const machine of world.machines) {
+    await expect(edit(machine, { name: "late", timeoutMs: 2_000 })).rejects.toMatchObject({
+      code: "FIELD_INVALID",
+      details: { field: "timeout" },
+      message: expect.stringContaining(`blanket cancel ${id.slice(0, 8)}`),
+    });
+  }
+  await pass(20_000);
+  expect(await find(world.machines[0])).toMatchObject({ state: "SUCCESS", name: null, timeout: 0 });
+});
+
 it("keeps the lease of a task that may run again", async () => {
   const { second, edit, find, pass } = await startTask("again", { runMs: 60_000 });
   await edit(second, { name: "leased" });
