@@ -109,6 +109,10 @@ async function untilIdle(client: Client, node: NodeView, news: PreemptionNews): 
     const running = await countRunning(client, name);
     for (const line of await news(node)) say(line);
     if (running > 0 && running !== told) say(`${name} is still running ${taskCount(running)}`);
+    if (running > 0 && told === undefined)
+      say(
+        `this waits as long as tasks run; to see them, run \`blanket ps --node ${name} -s active\``,
+      );
     told = running;
     return running === 0;
   });

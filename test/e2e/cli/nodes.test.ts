@@ -95,7 +95,7 @@ test("drain waits, too, for tasks of a node that tells of no workers", async () 
   rest.control.count = async (filter) => (asked.push(filter) === 1 ? 1 : 0);
   expect(await cli.blanket("drain", "badger")).toMatchObject({
     code: 0,
-    err: "badger is still running 1 task\n",
+    err: expect.stringMatching(/^badger is still running 1 task\n.*ps --node badger.*\n$/),
   });
   expect(asked[0]).toEqual({ nodes: ["badger"], states: ["CLAIMED", "RUNNING", "HELD"] });
 });
