@@ -118,7 +118,8 @@ test("a run that timed out at an approval suggests a retry", async () => {
 });
 
 test("show says that the timeout of a run is that of its steps", async () => {
-  expect(await cli.output("show", await cli.submitted("hasty"))).toMatch(/^timeout +1h .*steps/m);
+  const id = await cli.submitted("hasty", "--timeout", "1h");
+  expect(await cli.output("show", id)).toMatch(/^timeout +1h .*steps/m);
 });
 
 test("retry names the tasks that stay skipped, and its command runs them", async () => {
