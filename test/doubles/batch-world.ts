@@ -68,7 +68,7 @@ export function createBatchWorld(): BatchWorld {
 
 function answer({ jobs }: BatchWorld, [program, ...args]: Argv): string {
   if (program === "squeue")
-    return jobs.map((job) => `${job.id}|${job.state}|${job.name}|None`).join("\n");
+    return jobs.map((job) => `${job.id}|${job.state}|30:00|${job.name}|None`).join("\n");
   if (program === "scancel") {
     for (const job of jobs) if (args.includes(job.id)) job.state = "CANCELLED";
     return "";

@@ -5,6 +5,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { readWallTime } from "../../src/adapters/driver-batch/dialect.ts";
 import { slurm } from "../../src/adapters/driver-batch/dialects/slurm.ts";
 import { parseOutcome } from "../../src/adapters/driver-batch/state.ts";
 
@@ -22,15 +23,31 @@ test("a listing has each of Blanket's jobs, whatever the other jobs are called",
     fc.property(fc.array(job), (jobs) => {
       const lines = jobs.map(
         ({ id, name, state, reason, neighbour }) =>
-          `1|RUNNING|${neighbour}|None\n${id}|${state[0]}|${name}|${reason}\n`,
+          `1|RUNNING|5:00|${neighbour}|None\n${id}|${state[0]}|1-02:00:00|${name}|${reason}\n`,
       );
       const listing = slurm.readListing({ exitCode: 0, stdout: lines.join(""), stderr: "" });
       const listed = listing.kind === "listed" ? listing.jobs : [];
       expect(listed.filter(({ name }) => name.startsWith("blanket-"))).toMatchObject(
-        jobs.map(({ id, name, state }) => ({ id, name, phase: state[1] })),
+        jobs.map(({ id, name, state }) => ({ id, name, phase: state[1], wallSeconds: 93_600 })),
       );
     }),
   );
+});
+
+const two = (value: number) => String(Math.floor(value)).padStart(2, "0");
+
+test("a wall time is read in the forms of Slurm and PBS, and other text is no wall time", () => {
+  fc.assert(
+    fc.property(fc.nat(1e8), fc.string(), (wallSeconds, other) => {
+      const rest = `${two((wallSeconds / 60) % 60)}:${two(wallSeconds % 60)}`;
+      const hours = Math.floor(wallSeconds / 3_600);
+      const withDays = `${Math.floor(hours / 24)}-${two(hours % 24)}:${rest}`;
+      for (const text of [withDays, `${two(hours)}:${rest}`, ...(hours === 0 ? [rest] : [])])
+        expect(readWallTime(text)).toEqual({ wallSeconds });
+      expect(readWallTime(`NOT_SET${other}`)).toEqual({});
+    }),
+  );
+  expect(readWallTime("UNLIMITED")).toEqual({ wallSeconds: 0 });
 });
 
 test("a failed command is never a listing, and one without an answer is never a rejection", () => {

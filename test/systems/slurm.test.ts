@@ -42,6 +42,16 @@ describe("Slurm", () => {
       await eventually("Slurm agrees", async () => (await field(task.job?.id)) === "COMPLETED");
     });
 
+    it("shows the wall time that a task without a timeout was granted", async ({ expect }) => {
+      const partition = "PartitionName=day Nodes=n1 MaxTime=2-0 DefaultTime=1-2".split(" ");
+      await slurm().run("scontrol", "create", ...partition);
+      const id = await own.submit("sleep 600", { driverOptions: { partition: "day" } });
+      await own.until(id, ({ state, job }) => state === "RUNNING" && job?.wallTime);
+      await cancel(id);
+      expect(await own.ended(id)).toMatchObject({ timeout: 0, job: { wallTime: 26 * 3_600 } });
+      expect(await createCli(own.node.url).output("show", id)).toMatch(/^wall time +1d 2h, /m);
+    });
+
     it("shows why a job waits, and cancels it", async ({ expect }) => {
       const id = await own.submit("echo >>starts", held);
       const task = await own.until(id, ({ job }) => job?.status.includes("JobHeldUser"));

@@ -165,11 +165,16 @@ function explanation(situation: Situation): Partial<RunEnd> | undefined {
   if (kill !== undefined) return endBy(kill, `${jobText(situation)} was killed: ${kill.detail}.`);
   const job = jobs.length === 1 ? jobs[0] : jobs.find(({ id }) => id === seen.started?.jobId);
   if (job === undefined || job.phase === "running") return undefined;
+  if (job.hasEndedCleanly && wasSignalled(seen)) return undefined;
   const named = `${situation.title} job ${job.id}`;
   if (job.phase === "pending") {
     return { cause: "lost", reason: `${named} was requeued. It will not run the command again.` };
   }
   return endBy(job, `${named} ended as ${job.detail}.`);
+}
+
+function wasSignalled({ isSignalled, outcome }: Seen): boolean {
+  return isSignalled === true || outcome?.cause === "signalled";
 }
 
 function endBy(job: Partial<ListedJob>, reason: string): Partial<RunEnd> {

@@ -56,6 +56,10 @@ export interface ListedJob extends JobRef {
   /** Set if it is pending for a reason that will not pass by itself: what the user can change. */
   readonly advice?: string;
   readonly isSuspended?: boolean;
+  /** The wall time that the system gives the job. 0 is none, and absent is unknown. */
+  readonly wallSeconds?: number;
+  /** It ended with the exit status 0, which says nothing about a signal that it got. */
+  readonly hasEndedCleanly?: boolean;
   /** The system ended the job because its wall time was over. */
   readonly isOverTime?: boolean;
   readonly isOverMemory?: boolean;
@@ -130,4 +134,14 @@ export interface Dialect {
 export function messageOf({ exitCode, stdout, stderr }: CommandResult): string {
   const text = (stderr.trim() || stdout.trim()).replaceAll(/\s*\n\s*/g, "; ");
   return text || `exit code ${exitCode ?? "unknown"} without a message`;
+}
+
+/** The field of a `ListedJob`, from `[[DAYS-]HOURS:]MINUTES:SECONDS` or `UNLIMITED`. */
+export function readWallTime(text = ""): Pick<ListedJob, "wallSeconds"> {
+  if (text === "UNLIMITED") return { wallSeconds: 0 };
+  const match = /^(?:(?:(\d{1,5})-)?(\d{1,7}):)?(\d{1,2}):(\d\d)$/.exec(text);
+  if (match === null) return {};
+  const [, days = 0, hours = 0, minutes, seconds] = match;
+  const allHours = Number(days) * 24 + Number(hours);
+  return { wallSeconds: (allHours * 60 + Number(minutes)) * 60 + Number(seconds) };
 }

@@ -37,10 +37,17 @@ export function report(deps: ReportDeps, attempt: Attempt, listener: DriverListe
 
 function statusOf(deps: ReportDeps, attempt: Attempt): JobStatus {
   const { seen, jobIds, jobName, changedAt, told } = attempt;
-  const live = deps.controller.jobs(jobName, changedAt)?.find(({ phase }) => phase !== "ended");
+  const jobs = deps.controller.jobs(jobName, changedAt) ?? [];
+  const live = jobs.find(({ phase }) => phase !== "ended");
   const id = seen?.started?.jobId || live?.id || jobIds.at(-1) || told.status?.id || "";
-  if (attempt.verdict !== undefined) return { id, status: "" };
-  return { id, status: statusText(deps, attempt, id, live), ...(live && { state: stateOf(live) }) };
+  const job = { id, ...wallTimeOf(live ?? jobs.at(-1)) };
+  if (attempt.verdict !== undefined) return { ...job, status: "" };
+  const status = statusText(deps, attempt, id, live);
+  return { ...job, status, ...(live && { state: stateOf(live) }) };
+}
+
+function wallTimeOf(job: ListedJob | undefined): Pick<JobStatus, "wallSeconds"> {
+  return job?.wallSeconds === undefined ? {} : { wallSeconds: job.wallSeconds };
 }
 
 function stateOf({ phase, advice, isSuspended }: ListedJob): string {

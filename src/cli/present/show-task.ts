@@ -16,7 +16,7 @@ import { accountText, byText, privateText } from "../../present/owners.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
 import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
 import { includedPath } from "../../present/submitted-file.ts";
-import { timeoutText } from "../../present/timeout.ts";
+import { timeoutText, wallTimeText } from "../../present/timeout.ts";
 import { age, ranFor } from "../../present/times.ts";
 import { usageText } from "../../present/usage.ts";
 import { colourOf, paint } from "./colour.ts";
@@ -89,7 +89,7 @@ function detailRows(
     ...scheduleRows(task),
     ...timeRows(task, now),
     ...usageRows(task, live),
-    ...optionRows(task),
+    ...optionRows(task, now),
     ...resourceRows(task),
     ...(task.pool ? [["pool", harmless(task.pool)] as const] : []),
     ...attemptRows(task.attempts),
@@ -263,15 +263,16 @@ function scopedTimeoutText(task: TaskView): string {
   return timeoutText(task) + scope;
 }
 
-function stopRows(task: TaskView): readonly Row[] {
+function stopRows(task: TaskView, now: number): readonly Row[] {
   const rows: readonly Row[] = [
+    ["wall time", wallTimeText(task, now)],
     ["kill grace", killGraceText(task)],
     ["saves", harmless(checkpointPathsText(task))],
   ];
   return rows.filter(([, value]) => value !== "");
 }
 
-function optionRows(task: TaskView): readonly Row[] {
+function optionRows(task: TaskView, now: number): readonly Row[] {
   const { tags, priority, key, onLost, retryOf } = task;
   const { name, labels, retries, cwd, stdin, retriedBy, notify } = task;
   const pairs = Object.entries(shownLabels(labels)).map(([label, value]) => `${label}=${value}`);
@@ -286,7 +287,7 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
     ...(key === null ? [] : [["key", harmless(key)] as const]),
     ["timeout", scopedTimeoutText(task)],
-    ...stopRows(task),
+    ...stopRows(task, now),
     ...(retries ? [["retries", String(retries)] as const] : []),
     ["if lost", onLost],
     ...(notify ? [["notify", describeNotify(notify)] as const] : []),

@@ -217,6 +217,7 @@ export const taskRecord = compiledOnce(
         id: text,
         status: text,
         state: Type.Optional(text),
+        wallSeconds: Type.Optional(count),
       }),
     ),
     preemption: Type.Optional(

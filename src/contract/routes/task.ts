@@ -113,6 +113,12 @@ export const Task = Type.Object(
                 "As the batch system last listed it: `queued`, `stalled` if it will not start by itself, `running` or `suspended`.",
             }),
           ),
+          wallTime: Type.Optional(
+            Type.Integer({
+              description:
+                "The wall time that Slurm or PBS has granted, in seconds. Absent if it is unlimited or not known.",
+            }),
+          ),
         }),
         Type.Null(),
       ],
@@ -195,6 +201,12 @@ export const Task = Type.Object(
     ),
     secretNames: Type.Optional(
       Type.Array(Type.String(), { description: "The names of the `secrets` that it was given." }),
+    ),
+    nodeClosesAt: Type.Optional(
+      Type.String({
+        description:
+          "When the wall time of the temporary node that runs the task will stop it, in RFC 3339.",
+      }),
     ),
     timeoutMax: Type.Optional(
       Type.Number({

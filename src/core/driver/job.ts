@@ -9,6 +9,8 @@ export interface JobStatus {
   readonly status: string;
   /** As a batch system last listed it: `queued`, `stalled`, `running` or `suspended`. */
   readonly state?: string;
+  /** The wall time that a batch system has granted. 0 is none, and absent is unknown. */
+  readonly wallSeconds?: number;
 }
 
 /**
@@ -27,13 +29,14 @@ export function nextJob(
   attempt: number,
   reported: JobStatus,
 ): Job | undefined {
-  // A driver that cannot look the job up now must not erase the id that users need to find it.
-  const known = before?.attempt === attempt ? before.id : "";
-  const id = (reported.id || known).slice(0, limits.jobIdCharactersMax).toWellFormed();
+  // A driver that cannot look the job up now must not erase what users know about it.
+  const known = before?.attempt === attempt ? before : undefined;
+  const id = (reported.id || (known?.id ?? "")).slice(0, limits.jobIdCharactersMax).toWellFormed();
   const status = reported.status.slice(0, limits.jobStatusCharactersMax).toWellFormed();
   if (before !== undefined && before.attempt > attempt) return undefined;
-  const { state } = reported;
-  const next = { attempt, change: before?.change ?? 0, id, status, ...(state && { state }) };
+  const { state, wallSeconds = known?.wallSeconds } = reported;
+  const details = { ...(state && { state }), ...(wallSeconds !== undefined && { wallSeconds }) };
+  const next = { attempt, change: before?.change ?? 0, id, status, ...details };
   return sameData(before, next) ? undefined : { ...next, change: next.change + 1 };
 }
 

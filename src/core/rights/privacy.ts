@@ -60,6 +60,7 @@ const publicFields = [
   "driver",
   "timeout",
   "timeoutMax",
+  "nodeClosesAt",
   "isFileUnread",
   "onLost",
   "retries",

@@ -81,7 +81,7 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   /** The merged environment. Values are masked if their names look like secrets. */
   readonly defaultEnv: Readonly<Record<string, string>>;
   /** What the driver has reported about the current attempt. */
-  readonly job: JobStatus | null;
+  readonly job: (Omit<JobStatus, "wallSeconds"> & { readonly wallTime?: number }) | null;
   readonly pid: number;
   readonly workerId: string;
   readonly node: string | null;
@@ -99,6 +99,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly gpus?: readonly string[];
   /** The longest timeout that it can have without an admin, in seconds. */
   readonly timeoutMax?: number;
+  /** When the wall time of the temporary node that runs it will stop it. */
+  readonly nodeClosesAt?: string;
   /** This node could not read its file, so `timeout`, `environment` and `image` may be wrong. */
   readonly isFileUnread?: true;
   /** `HOST:PORT` for each of its ports, while it runs. */

@@ -64,6 +64,8 @@ export interface ViewFacts {
   nodeName(id: NodeId): string;
   /** The address at which others can probably reach a node. */
   hostOf?(id: NodeId): string;
+  /** When the wall time of a temporary node stops its tasks. */
+  readonly closesAt?: (node: NodeId) => number | undefined;
   /** The name of a node that holds files; undefined if it was removed from the cluster. */
   holderName(id: NodeId): string | undefined;
 }
@@ -280,7 +282,13 @@ function driverFields(record: TaskRecord, started: Started | undefined, context:
     image: (started ?? context.type).image ?? image ?? null,
     driverOptions: maskSecrets(driverOptions),
     job: jobOf(record),
+    ...closingField(record, context),
   };
+}
+
+function closingField({ decided: { value } }: TaskRecord, context: ViewFacts) {
+  const closesAt = value.phase === "CLAIMED" ? context.closesAt?.(value.owner) : undefined;
+  return closesAt === undefined ? {} : { nodeClosesAt: rfc3339(closesAt) };
 }
 
 /** An attempt that has started has recorded its settings, so it needs no file. */
@@ -291,7 +299,8 @@ function fileField(started: Started | undefined, { type: { isFileUnread } }: Vie
 function jobOf({ job, decided: { value } }: TaskRecord): TaskView["job"] {
   if (job?.attempt !== value.n) return null;
   const state = value.phase === "CLAIMED" ? job.state : undefined;
-  return { id: job.id, status: jobStatusOf(job, value), ...(state && { state }) };
+  const wallTime = job.wallSeconds ? { wallTime: job.wallSeconds } : {};
+  return { id: job.id, status: jobStatusOf(job, value), ...(state && { state }), ...wallTime };
 }
 
 function timeFields(

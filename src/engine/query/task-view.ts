@@ -156,6 +156,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     variables: given,
     nodeName: (id) => record.imported?.names[id] ?? deps.members.nameOf(id),
     hostOf: (id) => hostsOf(deps, [id, deps.options.nodeId])[0] ?? "",
+    closesAt: (id) => deps.members.find(id)?.member.temporary?.closesAt,
     holderName: (id) => (deps.members.isRetired(id) ? undefined : deps.members.nameOf(id)),
   });
 }

@@ -9,6 +9,7 @@ import {
   messageOf,
   type Notices,
   type PartialListing,
+  readWallTime,
   type Submission,
 } from "../dialect.ts";
 import { optional, qsubOptionsProblem, valuesOf } from "./qsub-options.ts";
@@ -220,7 +221,8 @@ function readJob(record: string): ListedJob | undefined {
   const id = unwrapped.split("\n", 1)[0]?.trim() ?? "";
   const [name, state] = [attribute("Job_Name"), attribute("job_state")];
   if (!jobId.test(id) || name === undefined || state === undefined) return undefined;
-  return { id, name, ...phaseOf(state, attribute("comment") ?? "", attribute("[Ee]xit_status")) };
+  const phase = phaseOf(state, attribute("comment") ?? "", attribute("[Ee]xit_status"));
+  return { id, name, ...phase, ...readWallTime(attribute("Resource_List\\.walltime")) };
 }
 
 const waitingStates = new Map([
@@ -269,6 +271,7 @@ function endOf(state: string, exitStatus: string | undefined): Omit<ListedJob, "
     phase: "ended",
     detail: `exit status ${exitStatus}${meaning === undefined ? "" : ` (${meaning})`}`,
     ...(exitStatus === (state === "C" ? "-11" : "-29") && { isOverTime: true }),
+    ...(exitStatus === "0" && { hasEndedCleanly: true }),
     ...(exitStatus === execFailedStatus && { hasExecFailed: true }),
   };
 }

@@ -7,6 +7,7 @@ import {
   type ListedJob,
   type Listing,
   messageOf,
+  readWallTime,
   type Submission,
 } from "../dialect.ts";
 
@@ -29,7 +30,7 @@ export const slurm: Dialect = {
     "--all",
     "--states=all",
     `--user=${user}`,
-    "--format=%i|%T|%j|%r",
+    "--format=%i|%T|%l|%j|%r",
   ],
   readListing,
   cancel: (jobs) => ["scancel", ...jobs.map(({ id }) => id)],
@@ -186,20 +187,27 @@ function readListing(result: CommandResult): Listing {
 }
 
 function readLine(line: string): readonly ListedJob[] {
-  const [, id, state = "", name = "", given] =
-    /^(\d[^|]*)\|([A-Z_]+)\|([^|]*)\|?(.*)$/.exec(line) ?? [];
+  const [, id, state = "", limit, name = "", reason = ""] =
+    /^(\d[^|]*)\|([A-Z_]+)\|([^|]*)\|([^|]*)\|?(.*)$/.exec(line) ?? [];
   if (id === undefined) return [];
-  const reason = given === "None" ? "" : (given ?? "");
+  return [{ id, name, ...phaseOf(state, reason === "None" ? "" : reason), ...readWallTime(limit) }];
+}
+
+function phaseOf(state: string, reason: string): Omit<ListedJob, "id" | "name"> {
   if (waiting.has(state)) {
     const advice = lastingReasons.find(([pattern]) => pattern.test(reason))?.[1];
-    return [{ id, name, phase: "pending", detail: reason, ...(advice && { advice }) }];
+    return { phase: "pending", detail: reason, ...(advice && { advice }) };
   }
   if (state === "SUSPENDED" || state === "STOPPED")
-    return [{ id, name, phase: "running", detail: "", isSuspended: true }];
+    return { phase: "running", detail: "", isSuspended: true };
   // A state that a later Slurm adds is not taken for an end.
-  if (!ends.has(state)) return [{ id, name, phase: "running", detail: "" }];
-  const detail = reason === "" ? state : `${state} (${reason})`;
-  const memory = state === "OUT_OF_MEMORY" && { isOverMemory: true };
-  const flags = { isOverTime: state === "TIMEOUT", isHostLost: hostLost.has(state) };
-  return [{ id, name, phase: "ended", detail, ...flags, ...memory }];
+  if (!ends.has(state)) return { phase: "running", detail: "" };
+  return {
+    phase: "ended",
+    detail: reason === "" ? state : `${state} (${reason})`,
+    isOverTime: state === "TIMEOUT",
+    isHostLost: hostLost.has(state),
+    ...(state === "OUT_OF_MEMORY" && { isOverMemory: true }),
+    ...(state === "COMPLETED" && { hasEndedCleanly: true }),
+  };
 }

@@ -9,14 +9,14 @@ import { accountText } from "../../../present/owners.ts";
 import { gpuChoiceText } from "../../../present/resource-input.ts";
 import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
 import { shownPath } from "../../../present/submitted-file.ts";
-import { timeoutText } from "../../../present/timeout.ts";
+import { timeoutText, wallTimeText } from "../../../present/timeout.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { Badge } from "../../ui/badge.tsx";
 import { byCaller } from "../../ui/by-caller.ts";
 import { CopyButton } from "../../ui/copy.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Facts } from "../../ui/page.tsx";
-import { RelativeTime } from "../../ui/time.tsx";
+import { now, RelativeTime } from "../../ui/time.tsx";
 import { TypeLink } from "../../ui/type-link.tsx";
 import { useItem } from "./attempt.tsx";
 import { download, DownloadButton } from "./download.tsx";
@@ -314,6 +314,7 @@ function Options({ task }: Props) {
           ["Pool", task.pool && <PoolLink name={task.pool} />],
           ["Priority", task.priority],
           ["Timeout", timeoutText(task)],
+          ["Wall time", wallTimeText(task, now.value)],
           ["Kill grace", killGraceText(task)],
           ["Checkpoint paths", codeOf(checkpointPathsText(task))],
           ["Retries", task.retries],

@@ -62,9 +62,10 @@ function startDaemon({ files, run }: ReturnType<typeof createSite>) {
     { dialect: pbs, config, user: "ada", isStateNew: false },
   );
   let end: RunEnd | undefined;
+  const reported: unknown[] = [];
   driver.listen({
     started() {},
-    jobChanged() {},
+    jobChanged: (_id, _attempt, job) => void reported.push(job),
     voided() {},
     ended: (_id, _attempt, given) => void (end = given),
   });
@@ -72,7 +73,7 @@ function startDaemon({ files, run }: ReturnType<typeof createSite>) {
     await clock.run(13_000);
     return end;
   }
-  return { driver, clock, result };
+  return { driver, clock, result, reported };
 }
 
 async function launch(site: ReturnType<typeof createSite>, waitMs = 2_000) {
@@ -115,6 +116,19 @@ describe("one qdel of a queued job ends its task", () => {
   });
 });
 
+it("a job without a timeout reports the wall time of its queue", async () => {
+  const site = createSite("torque");
+  const { clock, reported } = await launch(site);
+  for (const job of site.jobs)
+    job.attributes = [
+      "job_state = R",
+      "resources_used.walltime = 00:00:01",
+      "Resource_List.walltime = 48:00:00",
+    ];
+  await clock.run(2_000);
+  expect(reported.at(-1)).toMatchObject({ id: "1.head", wallSeconds: 172_800 });
+});
+
 describe("a running job that PBS ends", () => {
   const outcome = { cause: "signalled", status: 143, detail: "", at: 0 } as const;
 
@@ -149,6 +163,14 @@ describe("a running job that PBS ends", () => {
   it("is not lost if KILL follows TERM before the command has ended", async () => {
     const end = await endOf({ isSignalled: true }, "");
     expect(end).toMatchObject({ cause: "exited", reason: "PBS job 1.head was terminated." });
+  });
+
+  it("was terminated, although TORQUE lists the exit status 0 of its script", async () => {
+    const site = createSite("torque");
+    const { result } = await launch(site);
+    site.write({ lock: "job", started: { jobId: "1.head", at: 0 }, outcome });
+    site.complete("exit_status = 0");
+    expect(await result()).toMatchObject({ reason: "PBS job 1.head was terminated." });
   });
 
   it("keeps the result of a command that had already exited", async () => {

@@ -70,7 +70,8 @@ test("it takes only tasks that end within its wall time, and says why", async ()
   const spot = temporary({ wallTimeMs: 100_000, idleTimeoutMs: 10 * minute });
   const cluster = await startVirtualCluster({ rabbit: login, spot });
   const departs = await join(cluster, "spot");
-  await cluster.reaches("rabbit", (await cluster.submit("rabbit", 0)).id, "SUCCESS");
+  const early = await cluster.submit("rabbit", 5_000);
+  expect(await cluster.reaches("rabbit", early.id, "RUNNING")).toHaveProperty("nodeClosesAt");
   await cluster.pass(10_000);
   const endless = await cluster.submit("rabbit", 0);
   const long = await cluster.submit("rabbit", 0, { timeoutMs: 95_000 });
