@@ -115,7 +115,7 @@ export async function assertAllTimeouts(deps: Deps, spec: TaskSpec): Promise<voi
   }
 }
 
-/** The timeout of the task or its type. Undefined if it has none, or if this node lacks the type. */
+/** The timeout of the task or its type. Undefined if it has none, or this node lacks the type. */
 function writtenTimeout(ports: EnginePorts, spec: TaskSpec): number | undefined {
   // The key of a workflow is only a default for its steps, and nobody submits a cleanup.
   const followsType = !spec.workflow && !spec.cleanupOf && !isSensor(spec.retry);
