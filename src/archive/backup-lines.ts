@@ -15,7 +15,7 @@ import {
   type WithBytes,
 } from "../core/backup/backup.ts";
 import { BlanketError } from "../core/errors.ts";
-import { accountsFeature } from "../core/features.ts";
+import { accountsFeature, namedInputsFeature } from "../core/features.ts";
 import { limits } from "../core/limits.ts";
 import { featuresOfNamed } from "../core/named/named.ts";
 import { lostLinks, type Omissions } from "./omissions.ts";
@@ -92,6 +92,7 @@ function count({ counts }: Tally, kind: string): void {
 }
 
 function countAttachment(tally: Tally, head: Attachment): void {
+  if (head.kind === "results" && head.namesInputs) tally.requires.add(namedInputsFeature);
   if (head.kind !== "blob" || head.sha256 !== tally.hours) count(tally, head.kind);
 }
 

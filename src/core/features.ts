@@ -58,6 +58,9 @@ export const preemptibleFeature = "preemptible";
 /** An upload that is `private` to its owner. */
 export const privateFilesFeature = "private-files";
 
+/** A node can restore a tarball that only names its unchanged uploads. */
+export const namedInputsFeature = "named-inputs";
+
 /** Tasks that keep the limits of their token, and pass them to their members and cleanups. */
 export const rightsFeature = "rights";
 
@@ -174,6 +177,7 @@ export const supportedFeatures: readonly string[] = [
   ...baselineFeatures,
   taskSecretsFeature,
   sameDirectoryFeature,
+  namedInputsFeature,
   untimedFeature,
   "unfinished-paths",
   sizesFeature,

@@ -133,6 +133,8 @@ export interface StagedCopy {
   place(id: TaskId, attempt: number): Promise<void>;
   /** Deletes it, unless it was placed. */
   discard(): Promise<void>;
+  /** How many files the tarball only names, and no upload on this node has. */
+  readonly unfilled?: number;
 }
 
 /** Content whose hash is known before it arrives, so that a broken transfer can be continued. */
@@ -333,8 +335,14 @@ export interface Files extends BlobFiles {
    */
   listSources(directory: string): Promise<readonly SourceFile[] | undefined>;
   hasAttempt(id: TaskId, attempt: number): Promise<boolean>;
-  /** Extracts another node's `pack`. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
-  stageCopy(archive: AsyncIterable<Uint8Array>): Promise<StagedCopy>;
+  /**
+   * Extracts another node's `pack`. The files that it only names come from `uploads`.
+   * @throws UPLOAD_INVALID, STORE_UNAVAILABLE
+   */
+  stageCopy(
+    archive: AsyncIterable<Uint8Array>,
+    uploads?: readonly FileReference[],
+  ): Promise<StagedCopy>;
   /** Durably keeps the end of a log that is on another node. @throws STORE_UNAVAILABLE */
   storeTail(id: TaskId, tail: LogTail): Promise<void>;
   readTail(id: TaskId): Promise<LogTail | undefined>;

@@ -4,7 +4,7 @@
  *
  * @module-tag smoke
  */
-import { lstatSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, lstatSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -144,6 +144,26 @@ test("backups in the directories of tasks do not contain each other", async () =
   expect(lstatSync(join(place, "saved")).size).toBeLessThan(300_000);
   const restored = "blanket restore saved >&2; blanket get night --file note -o -";
   expect(await type(fresh, place, restored)).toMatchObject({ code: 0, out: "note\n" });
+});
+
+test("an upload is saved once, and each restored member has its own state of it", async () => {
+  const [place, source, fresh] = [await tempDirectory(), await startFresh(), await startFresh()];
+  const work = "case {} in 1) echo changed > in/note;; 2) rm in/note;; esac";
+  const sweep = `mkdir in; head -c 1200000 /dev/urandom > in/big; echo kept > in/note
+    chmod 750 in/big; cp in/big single; ln -s big in/link
+    blanket run -f in -f single --name sweep --array 1-4 --wait -- '${work}'
+    blanket run -f in --name packed --array 1-4 --pack 2 --wait -- '${work}'
+    blanket backup saved`;
+  const get = (to: string) => `blanket get sweep ${to}; blanket get packed ${to}/packed`;
+  expect(await type(source, place, `${sweep}; ${get("before")}`)).toMatchObject({ code: 0 });
+  expect(lstatSync(join(place, "saved")).size).toBeLessThan(3_000_000);
+  const list = (top: string) =>
+    `<(cd ${top}; find . -type f ! -name '*items*' -printf '%p %m %Ts\\n' | sort)`;
+  const compare = `diff -r before after; diff ${list("before")} ${list("after")}`;
+  const restored = await type(fresh, place, `blanket restore saved; ${get("after")}; ${compare}`);
+  expect(restored.code, restored.out + restored.err).toBe(0);
+  const [copy] = globSync(join(fresh.dataDirectory, "results/*/single"));
+  expect(lstatSync(copy).nlink).toBe(4);
 });
 
 test("a sleeping machine's results stay in the last backup that had them", async () => {

@@ -7,8 +7,11 @@ import type { TaskId } from "../../core/ids.ts";
 import type { LogTail, StreamTail } from "../../core/log/tail.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { historyName } from "../../core/resources/history.ts";
+import type { FileReference } from "../../core/spec/file-reference.ts";
 import type { Files, StagedCopy } from "../../ports/files.ts";
+import type { Blobs } from "./blobs/blobs.ts";
 import { diskFault } from "./fault.ts";
+import { saveInputs } from "./inputs/input-list.ts";
 import { exists, hasLiveLog, historyPath, omissionsPath } from "./live-files.ts";
 import { restoreHoles } from "./log-reading.ts";
 import { fileAt } from "./logs.ts";
@@ -28,7 +31,11 @@ export interface DiskCopies extends Pick<
 const syncsMax = 2;
 
 /** A copy is assembled in `results/.incoming`, because a rename cannot cross file systems. */
-export function createDiskCopies(results: string, directories: TaskDirectories): DiskCopies {
+export function createDiskCopies(
+  results: string,
+  directories: TaskDirectories,
+  blobs: Blobs,
+): DiskCopies {
   const staging = join(results, ".incoming");
   let cleared: Promise<void> | undefined;
   const clearStaging = () => (cleared ??= removeTree(staging).catch(() => undefined));
@@ -48,35 +55,14 @@ export function createDiskCopies(results: string, directories: TaskDirectories):
     }
   }
 
-  async function stage(archive: AsyncIterable<Uint8Array>, path: string): Promise<StagedCopy> {
-    const { unpackArchive } = await import("../../archive/unpack.ts");
-    const omissions = await restoreHoles(path, (await unpackArchive(archive, path)).omissions);
-    await syncTree(Buffer.from(path));
-    async function place(id: TaskId, attempt: number): Promise<void> {
-      const target = await directories.makeRoomForCopy(id, attempt);
-      // A tarball of the copy must name the same missing files as one of the original.
-      if (omissions !== undefined) {
-        await writeFile(omissionsPath(target), JSON.stringify(omissions), { flush: true });
-      }
-      const history = join(path, historyName);
-      if (fileAt(history) !== undefined) await rename(history, historyPath(target));
-      directories.moveIn(path, id, attempt);
-      await Promise.all(directories.parents().filter(exists).map(syncPath));
-    }
-    return {
-      place: (id, attempt) =>
-        place(id, attempt).catch((error: unknown) => Promise.reject(diskFault(error, results))),
-      discard: () => removeTree(path),
-    };
-  }
-
   return {
     clearStaging,
     async hasAttempt(id, attempt) {
       const path = directories.pathOf(id, attempt);
       return exists(path) || hasLiveLog(path);
     },
-    stageCopy: (archive) => staged((path) => stage(archive, path)),
+    stageCopy: (archive, uploads = []) =>
+      staged((path) => stage({ results, directories, blobs }, archive, path, uploads)),
     storeTail: (id, tail) =>
       staged(async (path) => {
         await writeFile(path, encodeTail(tail), { mode: 0o600, flush: true });
@@ -92,6 +78,42 @@ export function createDiskCopies(results: string, directories: TaskDirectories):
       });
       return decodeTail(text);
     },
+  };
+}
+
+interface CopyPlaces {
+  readonly results: string;
+  readonly directories: TaskDirectories;
+  readonly blobs: Blobs;
+}
+
+async function stage(
+  { results, directories, blobs }: CopyPlaces,
+  archive: AsyncIterable<Uint8Array>,
+  path: string,
+  uploads: readonly FileReference[],
+): Promise<StagedCopy> {
+  const { unpackWithInputs } = await import("./inputs/refill.ts");
+  const { inputs, unfilled, ...unpacked } = await unpackWithInputs(archive, path, uploads, blobs);
+  const omissions = await restoreHoles(path, unpacked.omissions);
+  await syncTree(Buffer.from(path));
+  async function place(id: TaskId, attempt: number): Promise<void> {
+    const target = await directories.makeRoomForCopy(id, attempt);
+    // A tarball of the copy must name the same missing files as one of the original.
+    if (omissions !== undefined) {
+      await writeFile(omissionsPath(target), JSON.stringify(omissions), { flush: true });
+    }
+    if (inputs.size > 0) await saveInputs(target, inputs);
+    const history = join(path, historyName);
+    if (fileAt(history) !== undefined) await rename(history, historyPath(target));
+    directories.moveIn(path, id, attempt);
+    await Promise.all(directories.parents().filter(exists).map(syncPath));
+  }
+  return {
+    place: (id, attempt) =>
+      place(id, attempt).catch((error: unknown) => Promise.reject(diskFault(error, results))),
+    discard: () => removeTree(path),
+    unfilled,
   };
 }
 

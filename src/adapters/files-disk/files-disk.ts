@@ -48,7 +48,8 @@ export function createDiskFiles(
   const directories = createTaskDirectories(dataDirectory);
   const noteOrder = createOrderNotes(clock, log);
   const packing = createPacking({ clock, log }, directories);
-  const { clearStaging, ...copies } = createDiskCopies(join(dataDirectory, "results"), directories);
+  const results = join(dataDirectory, "results");
+  const { clearStaging, ...copies } = createDiskCopies(results, directories, blobs);
 
   return {
     ...blobs,

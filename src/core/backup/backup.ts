@@ -2,11 +2,16 @@
 
 import type { AccessToken } from "../access/access-token.ts";
 import type { Encrypted } from "../named/values.ts";
+import { bytesOfAll } from "../output/large-files.ts";
 import type { TaskRecord } from "../record/record.ts";
-import type { NamedHeader } from "../spec/spec.ts";
+import type { FileReference } from "../spec/file-reference.ts";
+import type { NamedHeader, TaskSpec } from "../spec/spec.ts";
 
 export const backupFormat = 1;
 export const hoursFormat = 1;
+
+/** Smaller uploads are not worth a backup that only later releases can restore. */
+const sharedBytesMin = 256 * 1_024;
 
 /** The first line of a backup. */
 export interface BackupHeader {
@@ -48,7 +53,13 @@ export type BackupEntry =
 export type Attachment =
   | { readonly kind: "blob"; readonly sha256: string; readonly sizeBytes: number }
   /** The directory of one attempt, as a tar.gz. */
-  | { readonly kind: "results"; readonly id: string; readonly attempt: number };
+  | {
+      readonly kind: "results";
+      readonly id: string;
+      readonly attempt: number;
+      /** It may only name the unchanged files of the task's `sharedUploads`. */
+      readonly namesInputs?: true;
+    };
 
 export type WithBytes = Attachment & { readonly bytes: AsyncIterable<Uint8Array> };
 
@@ -94,6 +105,18 @@ export interface RestoreCounts {
   /** Set in the last batch. Without it, the CLI of 0.5.0 says that the hours were not restored. */
   readonly readsHours?: boolean;
   readonly leftOut: readonly LeftOut[];
+}
+
+/**
+ * The uploads whose unchanged files a task's tarball need not repeat. Otherwise each member of an
+ * array would add a copy. Empty if they are small, or if their places are not simple to rebuild.
+ */
+export function sharedUploads({ files }: TaskSpec): readonly FileReference[] {
+  if (files.some(({ isList, slice }) => isList ?? slice)) return [];
+  const placed = files.filter(
+    ({ isEnvironment, isTimes, author }) => !(isEnvironment ?? isTimes ?? author),
+  );
+  return bytesOfAll(placed) < sharedBytesMin ? [] : placed;
 }
 
 export function omitted(what: string) {

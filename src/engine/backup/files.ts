@@ -6,6 +6,7 @@ import {
   type LeftOut,
   missing,
   omitted,
+  sharedUploads,
 } from "../../core/backup/backup.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { shortIdDigits, type TaskId } from "../../core/ids.ts";
@@ -15,6 +16,7 @@ import { endedAttemptsOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { inputsDirectory } from "../../core/spec/group-files.ts";
+import { uploadPrefixChars } from "../../core/task/results.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { namedHolders } from "../files/possible-holders.ts";
@@ -34,7 +36,7 @@ type Absence = { readonly kind: "left-out" } & LeftOut;
 const tasksNamedMax = 10;
 
 export function createBackupFiles(deps: ResultFilesDeps): BackupFiles {
-  const seen = { done: new Set<string>(), backups: new Set<string>() };
+  const seen = { done: new Set<string>(), saved: new Set<string>(), backups: new Set<string>() };
   const absent = new Map<string, { readonly why: Absence; readonly ids: Set<TaskId> }>();
 
   function note(id: TaskId, why: Absence): void {
@@ -46,12 +48,16 @@ export function createBackupFiles(deps: ResultFilesDeps): BackupFiles {
     blobsOf: (record) => blobItems(deps, seen, record),
     async *resultsOf(record) {
       const { id } = record;
-      const part = { withHistory: true, withoutBackups: true };
+      const have = sharedUploads(record.decided.spec)
+        .filter(({ sha256 }) => seen.saved.has(sha256))
+        .map(({ sha256 }) => sha256.slice(0, uploadPrefixChars));
+      const namesInputs = have.length > 0;
+      const part = { withHistory: true, withoutBackups: true, ...(namesInputs && { have }) };
       for (const attempt of endedAttemptsOf(record)) {
         try {
           const bytes = await createResultFiles(deps).pack(id, attempt, part);
           if (bytes === undefined) note(id, omitted("they were deleted"));
-          else yield { kind: "results", id, attempt, bytes };
+          else yield { kind: "results", id, attempt, bytes, ...(namesInputs && { namesInputs }) };
         } catch (error) {
           if (!(error instanceof BlanketError)) throw error;
           if (error.code === "TASK_UNKNOWN") return;
@@ -96,13 +102,15 @@ const unjudged = undefinedIf("UPLOAD_INVALID", "STORE_UNAVAILABLE");
 interface SeenBlobs {
   /** The hashes of the blobs that were written or reported. */
   readonly done: Set<string>;
+  /** Those that were written. */
+  readonly saved: Set<string>;
   /** The hashes of outputs with a backup. They are written only if unfinished work needs them. */
   readonly backups: Set<string>;
 }
 
 async function* blobItems(
   deps: ResultFilesDeps,
-  { done, backups }: SeenBlobs,
+  { done, saved, backups }: SeenBlobs,
   record: TaskRecord,
 ): AsyncGenerator<BackupItem> {
   const { ports, members } = deps;
@@ -124,9 +132,10 @@ async function* blobItems(
       continue;
     }
     done.add(sha256);
-    if (sizeBytes !== undefined)
+    if (sizeBytes !== undefined) {
+      saved.add(sha256);
       yield { kind: "blob", sha256, sizeBytes, bytes: ports.files.readBlob(sha256) };
-    else if (unreachable.length > 0)
+    } else if (unreachable.length > 0)
       yield about(subject, onlyOn(deps, unreachable.map(members.nameOf)));
     else yield (isNeeded ? missing : omitted)(`${subject}: no node has it any longer`);
   }

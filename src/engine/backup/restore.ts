@@ -5,6 +5,7 @@ import {
   missing,
   omitted,
   type RestoreCounts,
+  sharedUploads,
   type TaskEntry,
 } from "../../core/backup/backup.ts";
 import {
@@ -327,16 +328,21 @@ export async function restoreResults(
   const { ports, replica, options, members } = deps;
   assertReady(deps);
   const { imported, decided } = (await replica.fetch(id)) ?? {};
-  if (imported?.isRestored !== true || attempt > (decided?.value.n ?? 0))
+  if (imported === undefined || decided === undefined || attempt > decided.value.n)
     throw refusal(`${id} is not a restored task with an attempt ${attempt}.`);
   if (imported.node !== options.nodeId)
     throw refusal(
       `the files of ${id} belong on ${members.nameOf(imported.node)}; restore again through that node.`,
     );
-  const staged = await ports.files.stageCopy(archive);
+  const staged = await ports.files.stageCopy(archive, sharedUploads(decided.spec));
   try {
     if (!(await ports.files.hasAttempt(id, attempt))) await staged.place(id, attempt);
   } finally {
     await staged.discard();
   }
+  // A cleanup may write to the directory of an attempt that has ended.
+  if (!decided.spec.cleanup) await ports.files.shareInputs(id, attempt);
+  if (!staged.unfilled) return;
+  const message = `they lack ${staged.unfilled} of their uploaded files, which this node does not have.`;
+  throw new BlanketError("UPLOAD_INVALID", message, { id });
 }

@@ -20,12 +20,17 @@ import { diskFault, isAbsence } from "../fault.ts";
 import { assertRoom } from "../room.ts";
 import { createTaskTree, walkTree } from "../task-tree.ts";
 
+type InputPlan = Pick<DirectoryPlan, "files" | "include" | "includeFrom">;
+type BlobSource = Pick<Blobs, "pathOf" | "readBlob" | "hasBlob" | "dropSettledBlobs">;
+
 /** Matches the four threads of libuv's pool. */
 const copiesAtOnce = 4;
 
 /** Like `placeFiles`, for a task that may be a pack. Its inputs get a directory of their own. */
 export async function placeInputs(
-  ...[directory, plan, ...rest]: Parameters<typeof placeFiles>
+  directory: string,
+  plan: DirectoryPlan,
+  ...rest: [blobs: BlobSource, taskUmask?: number]
 ): ReturnType<typeof placeFiles> {
   if (plan.manifest === undefined) return placeFiles(directory, plan, ...rest);
   await writeFile(join(directory, plan.manifest.name), plan.manifest.text);
@@ -35,7 +40,7 @@ export async function placeInputs(
   return new Map(Array.from(uploads, ([path, sha256]) => [`${originalsName}/${path}`, sha256]));
 }
 
-export function isEmpty({ files, include }: DirectoryPlan): boolean {
+export function isEmpty({ files, include }: InputPlan): boolean {
   return files.length === 0 && include.length === 0;
 }
 
@@ -45,10 +50,10 @@ export function isEmpty({ files, include }: DirectoryPlan): boolean {
  * upload overrides an include or an earlier upload with the same name. Returns the hash of the
  * upload that provides each file.
  */
-async function placeFiles(
+export async function placeFiles(
   directory: string,
-  plan: DirectoryPlan,
-  blobs: Pick<Blobs, "pathOf" | "readBlob" | "hasBlob" | "dropSettledBlobs">,
+  plan: InputPlan,
+  blobs: BlobSource,
   taskUmask?: number,
 ): Promise<ReadonlyMap<string, string>> {
   assertRoom(directory, bytesOfAll(plan.files), blobs.dropSettledBlobs);
