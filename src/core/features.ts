@@ -20,6 +20,9 @@ export const checkpointFilesFeature = "checkpoint-files";
 /** The option `checkpointPaths`, and the key `checkpoint_paths`. */
 export const checkpointPathsFeature = "checkpoint-paths";
 
+/** A node tells the default channels about the disks of other nodes. No spec requires it. */
+export const diskAlertsFeature = "disk-alerts";
+
 /** Uploads with their modification times. */
 export const fileTimesFeature = "file-times";
 
@@ -182,6 +185,7 @@ export const supportedFeatures: readonly string[] = [
   "unfinished-paths",
   sizesFeature,
   foreverFeature,
+  diskAlertsFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

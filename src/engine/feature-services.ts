@@ -20,6 +20,7 @@ import { createNamedRecords } from "./named/named-records.ts";
 import { createSecretKeys } from "./named/secret-keys.ts";
 import { createNamedTakeover } from "./named/takeover.ts";
 import { noteUnfinished } from "./named/unfinished-paths.ts";
+import { createDiskAlerts } from "./notifications/disk-alerts.ts";
 import { createNotifier } from "./notifications/notifier.ts";
 import { declarePoolGauges } from "./pools/gauges.ts";
 import { createGranter } from "./pools/granter.ts";
@@ -44,6 +45,7 @@ export function createFeatureServices(cluster: ClusterServices) {
   services.lifecycle.add(createGranter(services));
   services.lifecycle.add(createSpanSaver(services));
   services.lifecycle.add(createLinkWatch(services));
+  services.lifecycle.add(createDiskAlerts(services));
   declarePoolGauges(services);
   return services;
 }

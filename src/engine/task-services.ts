@@ -1,6 +1,7 @@
 import type { TaskId } from "../core/ids.ts";
 import type { Progress } from "../core/task/to-view.ts";
-import { type Copies, createCopies } from "./copies/copies.ts";
+import { createCopies } from "./copies/copies.ts";
+import { createDeletionNotes } from "./copies/deletion-notes.ts";
 import { createClaimAhead } from "./dispatch/claim-ahead.ts";
 import { createClaimer } from "./dispatch/claimer.ts";
 import { createCompleter } from "./dispatch/complete.ts";
@@ -19,6 +20,7 @@ import { keepDirectoriesPrivate } from "./execution/private-directories.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
 import { createSecretsHook } from "./execution/task-secrets.ts";
 import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
+import type { MakeRoom } from "./files/make-room.ts";
 import { createReaderSearch } from "./groups/output-readers.ts";
 import { createPlans } from "./groups/plans.ts";
 import { createHealth } from "./health/health.ts";
@@ -35,7 +37,10 @@ import { createLookup } from "./replication/lookup.ts";
 import { createMerger } from "./replication/merge-records.ts";
 import { createCleaner } from "./retention/cleaner.ts";
 import { createCollector } from "./retention/collect.ts";
+import { createDiskWarning } from "./retention/disk-warning.ts";
 import { createExpiredKeys } from "./retention/expired-keys.ts";
+import { createLocalResults } from "./retention/local-results.ts";
+import { createShortage, type Shortage } from "./retention/shortage.ts";
 import { createUploadPruner } from "./retention/unused-uploads.ts";
 import { createClaimKey } from "./submission/claim-key.ts";
 import { createCreator } from "./submission/create.ts";
@@ -58,12 +63,19 @@ export interface TaskCallbacks {
 
 export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks) {
   const { lifecycle } = node;
-  const running = createDispatchServices(node, callbacks, (task) => taskActions.expire(task));
+  const makeRoom: MakeRoom = (bytes) => shortage.makeRoom(bytes);
+  const running = createDispatchServices({ ...node, makeRoom }, callbacks, (task) =>
+    taskActions.expire(task),
+  );
 
   const uploadPruner = lifecycle.add(createUploadPruner(running));
   const retention = { ...running, uploadPruner, collector: createCollector(running) };
   const expiredKeys = createExpiredKeys(retention);
-  const cleaner = lifecycle.add(createCleaner(retention, (id) => copies.filesDeleted(id)));
+  const deletionNotes = lifecycle.add(createDeletionNotes(retention));
+  const space = { ...retention, localResults: createLocalResults(retention, deletionNotes.add) };
+  const cleaner = lifecycle.add(createCleaner(space));
+  const shortage: Shortage = lifecycle.add(createShortage(space));
+  lifecycle.add(createDiskWarning(space));
   lifecycle.add(createLogLimits(running));
 
   const replication = {
@@ -71,7 +83,7 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
     expiredKeys,
     merger: createMerger({ ...retention, expiredKeys }),
   };
-  const copies: Copies = lifecycle.add(createCopies(replication));
+  const copies = lifecycle.add(createCopies(replication));
   const keyedSubmitter = lifecycle.add(
     createKeyedSubmitter({ ...replication, claimKey: createClaimKey(replication) }),
   );
@@ -100,7 +112,7 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
  * the next pick.
  */
 function createDispatchServices(
-  node: NodeServices,
+  node: NodeServices & { readonly makeRoom: MakeRoom },
   { progressed }: TaskCallbacks,
   expire: (task: LiveTask) => void,
 ) {

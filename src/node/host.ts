@@ -14,7 +14,7 @@ import { type LoginFacts, watchLogins } from "./local/login-watch.ts";
 
 /** Reads facts of this process and its machine, for `/ops/status/` and metrics. */
 export interface HostProbe {
-  read(): HostStatus;
+  read(diskAgeMsMax?: number): HostStatus;
   /** Ends the watch on the event loop. */
   stop(): void;
 }
@@ -59,9 +59,9 @@ export function createHostProbe(
   let diskReadAt = performance.now();
 
   return {
-    read() {
+    read(diskAgeMsMax = diskMs) {
       const now = performance.now();
-      if (now - diskReadAt > diskMs) {
+      if (now - diskReadAt >= diskAgeMsMax) {
         disk = diskOf(dataDirectory);
         diskReadAt = now;
       }

@@ -237,6 +237,15 @@ export interface Files extends BlobFiles {
    */
   remove(id: TaskId): Promise<void>;
   /**
+   * Deletes the virtual environments below an ended attempt's directory, one at a time. Other files
+   * that the task put into an environment's directory stay. @throws STORE_UNAVAILABLE
+   */
+  removeEnvironments(
+    id: TaskId,
+    attempt: number | undefined,
+    isKept: (path: string) => boolean,
+  ): AsyncIterable<{ readonly path: string; readonly bytes: number }>;
+  /**
    * Archives a finished task with a tarball of its files, after which the originals may be deleted.
    * A task that is archived twice is listed twice, with its first tarball.
    * @throws STORE_UNAVAILABLE
@@ -251,8 +260,11 @@ export interface Files extends BlobFiles {
   boundKept(bytesMax: number): Promise<number>;
   /** The tasks that have a directory or a log tail on this node. */
   ids(): Promise<readonly TaskId[]>;
-  /** Disk usage of the directories of all of the task's attempts. */
-  usedBytes(id: TaskId): Promise<number>;
+  /**
+   * Disk usage of the directories of all of the task's attempts. With `isShare`, a file with
+   * several hard links counts in part, so that the sizes of tasks that share their inputs add up.
+   */
+  usedBytes(id: TaskId, isShare?: boolean): Promise<number>;
   /** Whether any files were placed in the attempt's directory. Cheap enough for every task. */
   hasInputs(id: TaskId, attempt: number): boolean;
   /**

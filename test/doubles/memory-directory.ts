@@ -3,6 +3,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import type { ArchiveEntry } from "../../src/archive/entry.ts";
 import { tarOf } from "../../src/archive/pack.ts";
 import { readTar } from "../../src/archive/read-tar.ts";
+import { partsAtTop } from "../../src/core/output/exclude.ts";
 import { isReservedPath } from "../../src/core/output/upload-path.ts";
 import type { DirectoryEntry } from "../../src/core/task/results.ts";
 import type { ResultNode } from "../../src/ports/files.ts";
@@ -92,4 +93,21 @@ export function joined(parts: readonly Uint8Array[]): Uint8Array {
 export function hasOnly(uploads: WeakMap<MemoryFile, string>, directory?: Directory): boolean {
   const isGiven = ([path, file]) => isReservedPath(path) || uploads.has(file);
   return directory !== undefined && [...directory].every(isGiven);
+}
+
+/** See `Files.removeEnvironments`. */
+export async function* dropEnvironments(
+  there: Directory | undefined,
+  isKept: (path: string) => boolean,
+) {
+  const markers = [...(there?.keys() ?? [])].filter((name) => name.endsWith("/pyvenv.cfg"));
+  for (const path of markers.map((name) => name.slice(0, name.lastIndexOf("/")))) {
+    if (isKept(path)) continue;
+    const inside = [...there].filter(
+      ([name]) =>
+        name.startsWith(`${path}/`) && partsAtTop.has(name.slice(path.length).split("/")[1]),
+    );
+    for (const [name] of inside) there.delete(name);
+    yield { path, bytes: inside.reduce((sum, [, { bytes }]) => sum + bytes.length, 0) };
+  }
 }

@@ -22,6 +22,7 @@ import {
   type Directory,
   type MemoryFile,
   bytesOf,
+  dropEnvironments,
   entriesOf,
   entriesUnder,
   hasOnly,
@@ -249,6 +250,7 @@ export function createMemoryFiles(
       tails.delete(id);
       return Promise.resolve();
     },
+    removeEnvironments: (id, n, isKept) => dropEnvironments(directories.get(nameOf(id, n)), isKept),
     async keep(task) {
       kept.push(task);
     },

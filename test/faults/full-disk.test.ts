@@ -162,6 +162,36 @@ describe("a node whose disk is full", () => {
     await eventually("the node is ready", async () => (await statusOf(node)).ready);
   });
 
+  it("frees what it can spare, leaves tasks to another node, and resumes by itself", async () => {
+    const { node } = await startOnSmallDisk(100);
+    onTestFinished(() => node.dispose());
+    const cli = createCli(node.url);
+    const write = (megabytes: number, path: string) =>
+      `head -c ${megabytes}M /dev/zero > ${path}; touch model`;
+    const run = async (script: string) =>
+      node.reaches((await node.submit(bashTask(script))).id, "SUCCESS");
+    const old = await run(`mkdir -p v/lib; touch v/pyvenv.cfg; ${write(20, "v/lib/x")}`);
+    const large = await run(write(75, "weights"));
+    await eventually("the environment is gone", async () => (await node.task(old.id)).deletions);
+    expect(await cli.output("show", old.id)).toMatch(/deleted the virtual environment v on/);
+    expect((await cli.blanket("get", old.id, await tempDirectory())).code).toBe(1);
+    await run(write(20, "weights"));
+
+    const waiting = await node.submit(bashTask("exit 0"));
+    expect(await cli.output("why", waiting.id)).toContain("short of disk space");
+    await eventually("doctor names the largest result", async () =>
+      (await cli.blanket("doctor")).out.includes(`blanket rm ${short(large.id)}`),
+    );
+    const other = await joinTestCluster(node, { name: "other" });
+    onTestFinished(() => other.dispose());
+    expect(await node.reaches(waiting.id, "SUCCESS")).toMatchObject({ node: "other" });
+
+    const pinned = await node.submit(bashTask("exit 0", { tags: [`node:${large.node}`] }));
+    await cli.output("rm", large.id);
+    await node.reaches(pinned.id, "SUCCESS");
+    expect(existsSync(join(node.dataDirectory, "results", old.id, "model"))).toBe(true);
+  });
+
   it("is not started, and says so", async () => {
     const { node, disk } = await startOnSmallDisk(16);
     onTestFinished(() => node.dispose());

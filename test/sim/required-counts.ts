@@ -9,6 +9,7 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "command starts",
     "crontab job starts",
     "old release",
+    "disk short",
     "machine sleeps",
     "sleeps changed",
     "large upload",

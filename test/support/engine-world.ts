@@ -176,6 +176,6 @@ const hostStatus = {
   memory: { rssBytes: 1, heapUsedBytes: 1 },
   loopDelayMs: { mean: 0, p99: 0, max: 0 },
   load: [0, 0, 0],
-  disk: { freeBytes: 1, totalBytes: 1 },
+  disk: { freeBytes: 2 ** 40, totalBytes: 2 ** 40 },
   openFilesMax: 1_024,
 };

@@ -25,6 +25,7 @@ import { createMakePrivate } from "./make-private.ts";
 import { createOrderNotes } from "./order-notes.ts";
 import { handOver, type TaskOwner } from "./other-user.ts";
 import { createPacking } from "./packing.ts";
+import { removeEnvironments } from "./remove-environments.ts";
 import { stampFiles } from "./stamp-files.ts";
 import { createTaskDirectories, type TaskDirectories } from "./task-directories.ts";
 import { appendUsage } from "./usage-history.ts";
@@ -62,6 +63,7 @@ export function createDiskFiles(
     ...preparation({ log, blobs, directories }, taskOwner),
     makePrivate: createMakePrivate({ clock, log }, directories),
     remove: directories.remove,
+    removeEnvironments: (id, n, isKept) => removeEnvironments(directories.pathOf(id, n), isKept),
     ids: directories.ids,
     usedBytes: directories.usedBytes,
     open: async (id, path, attempt) => openWithItems(directories.pathOf(id, attempt), path),

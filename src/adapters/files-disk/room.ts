@@ -2,6 +2,7 @@ import { statfsSync } from "node:fs";
 import { dirname } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
+import { storeReserveBytes } from "../../core/health/disk.ts";
 import { limits } from "../../core/limits.ts";
 import { noRoom } from "../../core/output/large-files.ts";
 
@@ -11,7 +12,7 @@ export function roomAt(path: string): number {
   if (disk === undefined && dirname(path) !== path) return roomAt(dirname(path));
   // Some network file systems report no size.
   if (!disk?.blocks) return Number.MAX_SAFE_INTEGER;
-  const reserveBytes = Math.min(limits.diskReserveBytes, (disk.blocks * disk.bsize) / 50);
+  const reserveBytes = storeReserveBytes(disk.blocks * disk.bsize);
   return Math.max(0, Math.floor(disk.bavail * disk.bsize - reserveBytes));
 }
 

@@ -43,7 +43,7 @@ export interface TaskDirectories {
   remove(id: TaskId): Promise<void>;
   ids(): Promise<readonly TaskId[]>;
   /** Disk usage of all attempts. */
-  usedBytes(id: TaskId): Promise<number>;
+  usedBytes(id: TaskId, isShare?: boolean): Promise<number>;
   /** The file with the log tail that this node keeps for another. */
   tailPathOf(id: TaskId): string;
   /** Frees the place for a copy of an attempt that ran elsewhere, and returns its path. */
@@ -152,10 +152,11 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
       await makeNew(presentPath(id));
     },
     ids: () => taskIdsIn(results),
-    async usedBytes(id) {
+    async usedBytes(id, isShare) {
       let bytes = existsSync(tailPathOf(id)) ? await usedBelow(tailPathOf(id)) : 0;
       const paths = pathsOf(id);
-      for (const path of [...paths.flatMap(liveFilesOf), ...paths]) bytes += await usedBelow(path);
+      for (const path of [...paths.flatMap(liveFilesOf), ...paths])
+        bytes += await usedBelow(path, isShare);
       return bytes;
     },
     async remove(id) {

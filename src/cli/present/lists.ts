@@ -257,6 +257,7 @@ export function nodeState(node: NodeView): string {
     cordoned && "cordoned",
     leaving && "leaving",
     syncing && "syncing",
+    state === "alive" && node.isShortOfSpace && "disk-full",
     fenced,
   ]
     .filter(Boolean)

@@ -5,6 +5,7 @@ import { shownVariables } from "../../core/schedule/cron-wrapper.ts";
 import { shownLabels } from "../../core/schedule/imported.ts";
 import { submittedFilePath } from "../../core/spec/submitted-file.ts";
 import type { OpenCommandsView } from "../../core/stream/commands.ts";
+import { deletionText } from "../../core/task/deletions.ts";
 import { statedReason } from "../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import type { UsageView } from "../../core/task/usage-view.ts";
@@ -105,12 +106,15 @@ function detailRows(
     ...resultRows(task),
     ...(task.resultDir === "" ? [] : [["results", task.resultDir] as const]),
     ...copyRows(task),
+    ...(task.deletions ?? []).map((one): Row => ["deleted", harmless(deletionText(one))]),
   ];
 }
 
 function logRows({ id }: TaskView, losses: readonly LogLoss[]): readonly Row[] {
   const isGone = losses.some(({ cause, stream }) => cause === "deleted" && stream === undefined);
-  const lines = [...(isGone ? [] : [`blanket logs ${shortId(id)}`]), ...losses.map(logLossText)];
+  // A deletion by a node has its own row.
+  const texts = losses.filter(({ detail }) => detail === undefined).map(logLossText);
+  const lines = [...(isGone ? [] : [`blanket logs ${shortId(id)}`]), ...texts];
   return lines.map((line) => ["log", line]);
 }
 

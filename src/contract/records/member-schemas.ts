@@ -37,6 +37,13 @@ const gpuCard = Type.Object({
   state: Type.Optional(Type.Unsafe<NonNullable<GpuCard["state"]>>(text)),
 });
 
+const diskWarning = Type.Object({
+  recentBytes: count,
+  largest: Type.Immutable(
+    Type.Array(Type.Object({ id: text, name: Type.Optional(text), bytes: count })),
+  ),
+});
+
 const wake = Type.Object({
   number: count,
   // A state of a later release counts as ready.
@@ -89,6 +96,8 @@ const member = Type.Object({
   // Store unavailable: the node cannot persist anything right now.
   storeless: Type.Optional(Type.Boolean()),
   keeperProblem: Type.Optional(text),
+  isShortOfSpace: Type.Optional(Type.Boolean()),
+  diskWarning: Type.Optional(Type.Union([diskWarning, Type.Null()])),
   unapplied: Type.Optional(
     Type.Object({
       count,

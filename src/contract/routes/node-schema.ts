@@ -9,6 +9,17 @@ import { WakeOnLan } from "./wake.ts";
 
 const peerId = "12D3KooWLbfQnXkNYVQTJXzTpQzjqYJZbvVcNhLWbmJrhXoDPUBY";
 
+const DiskWarning = Type.Object(
+  {
+    recentBytes: Type.Integer({ description: "The lasting results of the last 7 days." }),
+    largest: Type.Array(
+      Type.Object({ id: Type.String(), name: Type.Optional(Type.String()), bytes: Type.Integer() }),
+      { description: "The ended tasks and groups whose files take the most space on the node." },
+    ),
+  },
+  { description: "Present if its disk is nearly full, or may be within a week." },
+);
+
 const Fence = Type.Object({
   type: Type.String({ examples: ["render"] }),
   state: Type.Enum(fenceStates, {
@@ -123,6 +134,12 @@ export const Node = Type.Object(
     keeperProblem: Type.Optional(
       Type.String({ description: "Why the node cannot start commands. Absent if it can." }),
     ),
+    isShortOfSpace: Type.Optional(
+      Type.Literal(true, {
+        description: "Present while it starts no task for lack of disk space.",
+      }),
+    ),
+    diskWarning: Type.Optional(DiskWarning),
     fences: Type.Optional(
       Type.Array(Fence, {
         description:

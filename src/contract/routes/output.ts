@@ -218,6 +218,9 @@ export const logLosses = {
         cause: Type.Enum([...logLossCauses]),
         stream: Type.Optional(Type.Enum(["stdout", "stderr"])),
         sizeBytes: Type.Optional(Type.Integer({ examples: [57_540_608] })),
+        detail: Type.Optional(
+          Type.String({ description: "Which node deleted the log to free space, when and why." }),
+        ),
       }),
     ),
   },

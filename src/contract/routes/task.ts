@@ -2,11 +2,20 @@ import { Type } from "typebox";
 
 import { type TaskCause, taskCauses } from "../../core/causes.ts";
 import { type UserAction, userActions } from "../../core/record/actions.ts";
+import { deletedParts, deletionCauses } from "../../core/record/holder.ts";
 import { deliveryStates } from "../../core/record/receipt.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
 import { groupProperties } from "./group.ts";
 import { exampleId, exampleKey, Rfc3339, UnixSeconds, personFields } from "./shared.ts";
+
+const Deletion = Type.Object({
+  node: Type.String({ examples: ["rabbit"] }),
+  what: Type.Enum([...deletedParts], { description: "`files` are the logs and the results." }),
+  why: Type.Enum([...deletionCauses]),
+  at: Type.String({ examples: ["2026-11-24T03:00:00.000Z"] }),
+  paths: Type.Optional(Type.Array(Type.String(), { description: "The virtual environments." })),
+});
 
 export const State = Type.Enum([...taskStates] as TaskState[], {
   title: "State",
@@ -179,6 +188,11 @@ export const Task = Type.Object(
         description:
           "The nodes that have the latest attempt's logs and results. Empty if they are gone, and null until the task is claimed.",
       },
+    ),
+    deletions: Type.Optional(
+      Type.Array(Deletion, {
+        description: "What nodes have deleted to free space. Absent if that is nothing.",
+      }),
     ),
     typeDigest: Type.String({
       description:

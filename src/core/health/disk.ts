@@ -1,12 +1,82 @@
+// When a node's disk counts as full. Each threshold is a number of bytes, or a share of a disk that
+// is too small for that number. A total of 0 means that the size is unknown.
+
+import { bytesText } from "../bytes.ts";
+import { shortIdDigits } from "../ids.ts";
+import { limits } from "../limits.ts";
+import type { DiskWarning, LargeResult } from "../membership/health.ts";
 import type { NodeView } from "../membership/node-view.ts";
 
-/** Free space below `diskBytesMin` is bad. Below `diskShareMin` of the disk, it is a warning. */
-export const diskBytesMin = 256 * 1024 ** 2;
-const diskShareMin = 0.1;
+type Disk = NodeView["disk"];
 
-/** A total of 0 means that the size is unknown. */
-export function isDiskLow({ freeBytes, totalBytes }: NodeView["disk"]): boolean {
-  return totalBytes > 0 && freeBytes < Math.max(diskBytesMin, totalBytes * diskShareMin);
+/** Large writes leave this much free, so that the store can still record a removal or a cancel. */
+export function storeReserveBytes(totalBytes: number): number {
+  return Math.min(limits.diskReserveBytes, totalBytes * 0.02);
+}
+
+/** What a node can still write before it is short of space. Negative if it is short. */
+export function roomBytes({ freeBytes, totalBytes }: Disk): number {
+  if (totalBytes === 0) return Infinity;
+  return freeBytes - Math.min(limits.diskShortBytes, totalBytes * 0.08);
+}
+
+/** A node that is short of space deletes what it can spare, and starts no task. */
+export function isDiskShort(disk: Disk): boolean {
+  return roomBytes(disk) < 0;
+}
+
+/** Worth a warning, however slowly the disk fills. */
+export function isDiskLow({ freeBytes, totalBytes }: Disk): boolean {
+  return freeBytes < Math.min(limits.diskLowBytes, totalBytes * 0.16);
+}
+
+/** `recentBytes` are the lasting results of the last week. Another such week must fit. */
+export function isRunningOut(disk: Disk, recentBytes: number): boolean {
+  return isDiskLow(disk) || recentBytes > roomBytes(disk);
+}
+
+export type DiskFacts = Pick<NodeView, "name" | "disk" | "isShortOfSpace" | "diskWarning">;
+
+export interface DiskProblem {
+  readonly headline: string;
+  readonly detail: string;
+  /** It removes the largest results. */
+  readonly command: string | undefined;
+}
+
+export function freeSpaceText({ freeBytes, totalBytes }: Disk): string {
+  return `${bytesText(freeBytes)} of ${bytesText(totalBytes)} free`;
+}
+
+/** Undefined if the node has enough room. `space` describes what is free. */
+export function diskProblem(
+  { name, disk, isShortOfSpace, diskWarning }: DiskFacts,
+  space = freeSpaceText(disk),
+): DiskProblem | undefined {
+  if (!isShortOfSpace && diskWarning === undefined && !isDiskLow(disk)) return undefined;
+  const ids = (diskWarning?.largest ?? []).map(({ id }) => id.slice(0, shortIdDigits));
+  return {
+    headline: isShortOfSpace
+      ? `${name} is short of disk space, and starts no task`
+      : `${name} is low on disk space`,
+    detail: `${space}${growthText(diskWarning)}; ${adviceText(diskWarning)}`,
+    command: ids.length === 0 ? undefined : `blanket rm ${ids.join(" ")}`,
+  };
+}
+
+function growthText(warning: DiskWarning | undefined): string {
+  if (warning === undefined || warning.recentBytes === 0) return "";
+  return `, and the results of the last 7 days take ${bytesText(warning.recentBytes)}`;
+}
+
+function adviceText(warning: DiskWarning | undefined): string {
+  if (warning === undefined || warning.largest.length === 0) return "free up space on that disk";
+  return `its largest results are ${warning.largest.map(resultText).join(", ")}; download those that you need, and remove them`;
+}
+
+function resultText({ id, name, bytes }: LargeResult): string {
+  const shortId = id.slice(0, shortIdDigits);
+  return `${name === undefined ? shortId : `${shortId} ${name}`} (${bytesText(bytes)})`;
 }
 
 /** The blobs on a node that no record refers to. */

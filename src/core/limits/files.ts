@@ -8,6 +8,16 @@ export const fileLimits = {
   largeBytes: 8 * 1024 * 1024,
   /** What large files leave free for the store and the logs, or 2 % of a smaller disk. */
   diskReserveBytes: 256 * 1024 * 1024,
+  /** With less, a node starts no task. Running tasks write on while it frees space. */
+  diskShortBytes: 1024 ** 3,
+  /** With less, people are warned. Other programs may fill the disk at any pace. */
+  diskLowBytes: 10 * 1024 ** 3,
+  /** The warning assumes that the coming week adds as many results as the last one. */
+  diskForecastMs: 7 * 24 * 3_600_000,
+  /** A node that is short of space keeps a task's uploads for this long, for a retry. */
+  uploadsKeptMs: 7 * 24 * 3_600_000,
+  /** The deleted virtual environments that a task's record names. Few tasks have more than one. */
+  deletedPathsMax: 5,
   /** Uploaded files per task. */
   uploadFilesMax: 100,
   /** For one step in the plan of a retry. A new directory could add thousands. */

@@ -11,6 +11,8 @@ export interface LogLoss {
   readonly stream?: LogStream;
   /** Absent if the amount is not known. */
   readonly sizeBytes?: number;
+  /** Set if a node deleted the log to free space: which one, when and why. */
+  readonly detail?: string;
 }
 
 /** A response with the bytes of a log lists its losses in this header, as JSON. */
@@ -30,7 +32,8 @@ export function lossOfHole(stream: LogStream, { from, to, isTailOnly }: LogHole)
   return lossOfCut({ stream, sizeBytes: to - from, isTailOnly });
 }
 
-export function logLossText({ cause, stream, sizeBytes }: LogLoss): string {
+export function logLossText({ cause, stream, sizeBytes, detail }: LogLoss): string {
+  if (detail !== undefined) return detail;
   const amount = sizeBytes === undefined ? "some bytes" : `${sizeBytes} bytes`;
   const missing = `${amount} of ${stream ?? "the output"} are missing`;
   switch (cause) {
@@ -42,7 +45,7 @@ export function logLossText({ cause, stream, sizeBytes }: LogLoss): string {
       return `${missing}, because the node could not write them to the log`;
     case "deleted":
       return stream === undefined
-        ? "the log was deleted with the task's directory, by hand or by a quota in [retention]"
+        ? "the log was deleted with the task's directory"
         : `the log of ${stream} was deleted from the task's directory`;
   }
 }

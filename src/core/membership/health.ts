@@ -71,3 +71,27 @@ export function describeLowered(slots: AutoSlots | undefined): string | undefine
   if (slots === undefined || slots.current >= slots.max) return undefined;
   return `has lowered its slots from ${slots.max} to ${slots.current}: ${slots.reason}`;
 }
+
+/** A task or a group, with the space that its files take on one node. */
+export interface LargeResult {
+  readonly id: string;
+  readonly name?: string;
+  readonly bytes: number;
+}
+
+/** A node's disk is low, or will be short within a week. */
+export interface DiskWarning {
+  /** The results of the last 7 days that do not expire within as many. */
+  readonly recentBytes: number;
+  /** Largest first. */
+  readonly largest: readonly LargeResult[];
+}
+
+/** The fields of a node's view. They are absent while all is well. */
+export function diskFacts(node: {
+  readonly isShortOfSpace?: boolean;
+  readonly diskWarning?: DiskWarning | null;
+}): { readonly isShortOfSpace?: true; readonly diskWarning?: DiskWarning } {
+  const { isShortOfSpace, diskWarning } = node;
+  return { ...(isShortOfSpace && { isShortOfSpace }), ...(diskWarning && { diskWarning }) };
+}

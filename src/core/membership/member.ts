@@ -6,7 +6,7 @@ import type { GpuCards } from "../resources/gpus.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { Occupancy, Room } from "../resources/room.ts";
 import type { Build, Installation } from "./build.ts";
-import type { AutoSlots, Fence } from "./health.ts";
+import type { AutoSlots, DiskWarning, Fence } from "./health.ts";
 
 /** The workers of one node that have the same tags. */
 export interface MemberGroup {
@@ -114,6 +114,9 @@ export interface Member {
   readonly storeless?: boolean;
   /** Why it cannot start commands. Empty or absent if it can. */
   readonly keeperProblem?: string;
+  /** It starts no task for lack of disk space, so its groups have no slots. */
+  readonly isShortOfSpace?: boolean;
+  readonly diskWarning?: DiskWarning | null;
   readonly unapplied?: Unapplied;
   /** Its tasks can call it only with a token. */
   readonly confinesTasks?: boolean;

@@ -4,7 +4,7 @@ import type { AnnouncedEnforcement } from "../resources/enforcement.ts";
 import type { ResourcesView } from "../resources/resources.ts";
 import type { Build, Installation } from "./build.ts";
 import type { Evidence } from "./evidence.ts";
-import type { AutoSlots, FenceView } from "./health.ts";
+import type { AutoSlots, DiskWarning, FenceView } from "./health.ts";
 import type { Unapplied } from "./member.ts";
 import type { WakeView } from "./wake.ts";
 
@@ -42,6 +42,10 @@ export interface NodeView {
   readonly allocations?: readonly AllocationView[];
   /** Why it cannot start commands. Absent if it can. */
   readonly keeperProblem?: string;
+  /** Present while it starts no task for lack of disk space. */
+  readonly isShortOfSpace?: true;
+  /** A restricted token does not see it. */
+  readonly diskWarning?: DiskWarning;
   /** Absent if there are none. A restricted token does not see it. */
   readonly unapplied?: Unapplied;
   /** The task types that it avoids, because they keep failing on it. Absent if there are none. */

@@ -1,5 +1,6 @@
 import { describeCounts, withoutCounts } from "../group/counts.ts";
 import type { Failure } from "../group/failures.ts";
+import type { DiskProblem } from "../health/disk.ts";
 import { limits } from "../limits.ts";
 import type { TaskRecord } from "../record/record.ts";
 import { rfc3339 } from "../rfc3339.ts";
@@ -14,7 +15,7 @@ import type { Notice } from "./notices.ts";
 /** The body of a webhook. @see docs/notifications-reference.md#the-message */
 export interface Message {
   readonly id: string;
-  readonly event: NotifyEvent | "summary" | "test";
+  readonly event: NotifyEvent | "summary" | "test" | "disk";
   /** When the event happened. */
   readonly at: string;
   /** One line, without control characters. */
@@ -222,6 +223,12 @@ export function alarmMessage(
     reason: withAdvice(reason, alarm.advice),
     count: 1,
   };
+}
+
+export function diskMessage(id: string, now: number, node: string, problem: DiskProblem): Message {
+  const { headline, detail, command } = problem;
+  const reason = command === undefined ? detail : `${detail}: ${command}`;
+  return { ...heading(id, "disk", now, headline), reason, node };
 }
 
 /** `first` has the messages of the first few of `events`. */

@@ -52,12 +52,19 @@ export function memberGroups(
   });
   const slots = member.groups.map((group) => toGroup(group, vitals?.free));
   if (gpuSlots) slots.unshift({ ...toGroup(gpuSlots, vitals?.freeGpuSlots), isForGpus: true });
-  if (needs.driver === undefined) return slots;
+  const limited = (groups: readonly WorkerGroup[]) =>
+    member.isShortOfSpace ? groups.map(withoutSpace) : groups;
+  if (needs.driver === undefined) return limited(slots);
   const own = drivers.flatMap(({ name: driver, jobs }) => {
     if (jobs === undefined || driver !== needs.driver) return [];
     const { max: total, tags } = jobs;
     const free = vitals === undefined ? 0 : Math.max(total - jobsInUse(vitals.jobs, driver), 0);
     return { node, driver, tags: new Set(tags), total, free, room: roomOf({ driver }, room) };
   });
-  return groupsWithDriver(node, [...slots, ...own], drivers, needs);
+  return groupsWithDriver(node, limited([...slots, ...own]), drivers, needs);
+}
+
+/** Every task writes at least its log to the node's disk, whichever worker runs it. */
+export function withoutSpace(group: WorkerGroup): WorkerGroup {
+  return { ...group, total: 0, free: 0, lacksSpace: true };
 }

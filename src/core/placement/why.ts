@@ -25,6 +25,8 @@ export interface WorkerGroup extends WorkerKind, SlotKind {
   readonly isCordoned?: boolean;
   /** The node's keeper cannot start, so `total` counts only external workers. */
   readonly lacksKeeper?: boolean;
+  /** The node starts no task for lack of disk space, so `total` is 0. */
+  readonly lacksSpace?: boolean;
   /** Why the driver of the task in question takes no tasks here, so that `total` is 0. */
   readonly driverProblem?: string;
   /** Why the node takes no task of the person in question. */
@@ -64,6 +66,8 @@ export function whyWaiting(
   if (able.length > 0) return cordoned(able);
   const refusing = groups.filter((group) => group.total > 0 && fits(needs, group));
   if (refusing.length > 0) return notForPerson(refusing);
+  const short = nodesOf(groups.filter((group) => group.lacksSpace && fits(needs, group)));
+  if (short.length > 0) return shortOfSpace(short);
   const driver = configuredDriver(needs);
   return driver === undefined ? whyUnable(needs, groups) : whyNoDriver(needs, driver, groups);
 }
@@ -225,6 +229,10 @@ function notForPerson(groups: readonly WorkerGroup[]): string {
   return more.length === 0 ? first : `${first}, and no other node can run it`;
 }
 
+function shortOfSpace(nodes: readonly string[]): string {
+  return `${nodes.join(" and ")} ${nodes.length === 1 ? "is" : "are"} short of disk space (blanket doctor)`;
+}
+
 function cordoned(groups: readonly WorkerGroup[]): string {
   const nodes = nodesOf(groups);
   const are = nodes.length === 1 ? "it is" : "they are";
@@ -242,8 +250,8 @@ export function tagsToRun(
 ): readonly string[] | undefined {
   if (typeFault !== undefined) return undefined;
   const able = groups.filter(
-    ({ total, lacksType, lacksKeeper }) =>
-      (total > 0 || lacksKeeper === true) && lacksType !== true,
+    ({ total, lacksType, lacksKeeper, lacksSpace }) =>
+      (total > 0 || lacksKeeper === true || lacksSpace === true) && lacksType !== true,
   );
   if (able.some((group) => missingTags(needs.tags, group.tags).length === 0)) return undefined;
   const had = able.map((group) =>

@@ -1,7 +1,22 @@
 import type { NodeId } from "../ids.ts";
+import { limits } from "../limits.ts";
 import { carried } from "../register/value.ts";
 import { isSensor } from "../spec/spec.ts";
 import type { TaskRecord } from "./record.ts";
+
+export const deletedParts = ["files", "environments", "uploads"] as const;
+export const deletionCauses = ["quota", "shortage"] as const;
+
+/** Something of an ended task that a node deleted to free space. */
+export interface Deletion {
+  /** `files` are the directories of all attempts, with their logs. */
+  readonly what: (typeof deletedParts)[number];
+  readonly why: (typeof deletionCauses)[number];
+  /** Unix milliseconds. */
+  readonly at: number;
+  /** The first few of the `environments`. */
+  readonly paths?: readonly string[];
+}
 
 /**
  * One node's statement about which of a task's files it has. It is stored in the extension field
@@ -17,6 +32,8 @@ export interface Holding {
   readonly lost: readonly number[];
   /** The attempt whose log tail this node keeps. */
   readonly tail?: number;
+  /** At most one for each `what`. */
+  readonly deleted?: readonly Deletion[];
 }
 
 const fieldPrefix = "files@";
@@ -43,6 +60,35 @@ function isHolding(value: unknown): value is Holding {
   if (typeof value !== "object" || value === null) return false;
   const { change, has, lost }: Partial<Record<string, unknown>> = value;
   return typeof change === "number" && Array.isArray(has) && Array.isArray(lost);
+}
+
+/** Oldest first. Skips what a later version or a malformed statement says. */
+export function deletionsOf(record: TaskRecord): readonly (Deletion & { readonly node: NodeId })[] {
+  if (!hasHoldings(record)) return [];
+  return [...holdingsOf(record)]
+    .flatMap(([node, { deleted }]) =>
+      (Array.isArray(deleted) ? deleted : []).filter(isDeletion).map((one) => ({ ...one, node })),
+    )
+    .toSorted((a, b) => a.at - b.at);
+}
+
+function isDeletion(value: unknown): value is Deletion {
+  if (typeof value !== "object" || value === null) return false;
+  const { what, why, at, paths = [] }: Partial<Record<string, unknown>> = value;
+  return (
+    deletedParts.some((part) => part === what) &&
+    deletionCauses.some((cause) => cause === why) &&
+    typeof at === "number" &&
+    Array.isArray(paths)
+  );
+}
+
+/** Replaces an earlier deletion of the same part, and keeps its paths. */
+export function withDeletion(earlier: readonly Deletion[], next: Deletion): readonly Deletion[] {
+  const same = earlier.find(({ what }) => what === next.what);
+  const all = new Set([...(same?.paths ?? []), ...(next.paths ?? [])]);
+  const paths = [...all].slice(0, limits.deletedPathsMax);
+  return [...earlier.filter((one) => one !== same), { ...next, ...(all.size > 0 && { paths }) }];
 }
 
 export function withHolding(record: TaskRecord, node: NodeId, holding: Holding): TaskRecord {
@@ -107,4 +153,11 @@ export function tailHoldersOf(record: TaskRecord, attempt: number): readonly Nod
   return [...holdingsOf(record)]
     .filter(([, { tail, has }]) => tail === attempt && !has.includes(attempt))
     .map(([node]) => node);
+}
+
+/** Whether the node that ran the newest attempt has said that its directory is gone. */
+export function isDirectoryLost(record: TaskRecord): boolean {
+  if (!hasHoldings(record)) return false;
+  const original = holderOf(record);
+  return original !== undefined && !holdersOf(record, newestAttemptOf(record)).includes(original);
 }

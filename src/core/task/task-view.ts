@@ -6,6 +6,7 @@ import type { DeliveryState } from "../record/receipt.ts";
 import type { Usage } from "../resources/usage.ts";
 import type { ListedUpload } from "../spec/file-reference.ts";
 import type { UserFieldsView } from "../spec/user-fields.ts";
+import type { DeletionView } from "./deletions.ts";
 import type { GroupFieldsView } from "./group-view.ts";
 import type { TaskState } from "./state.ts";
 
@@ -89,6 +90,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly resultDir: string;
   /** Includes `node` for as long as it has the files. Null until an attempt has been claimed. */
   readonly copies: readonly CopyView[] | null;
+  /** What nodes have deleted to free space. Absent if that is nothing. */
+  readonly deletions?: readonly DeletionView[];
   readonly typeDigest: string;
   readonly key: string | null;
   readonly attempt: number;

@@ -4,7 +4,13 @@ import { jobStatusOf } from "../driver/job.ts";
 import { userTags } from "../features.ts";
 import type { NodeId } from "../ids.ts";
 import { actionsOf } from "../record/actions.ts";
-import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "../record/holder.ts";
+import {
+  holderOf,
+  holdersOf,
+  isDirectoryLost,
+  newestAttemptOf,
+  tailHoldersOf,
+} from "../record/holder.ts";
 import type { Started, TaskRecord } from "../record/record.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
@@ -18,6 +24,7 @@ import { maskHidden, maskResult } from "../task-type/hidden-values.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables, recordedVariables } from "../task-type/run-variables.ts";
 import { causeOf } from "./cause-of.ts";
+import { deletionsField } from "./deletions.ts";
 import type { GroupView } from "./group-view.ts";
 import { knownPack } from "./item-states.ts";
 import { finalOutcome } from "./late-outcome.ts";
@@ -84,8 +91,9 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     ...recoveryFields(record, context),
     tags: userTags(spec.tags),
     requires: spec.requires ?? [],
-    resultDir: context.resultDirectory,
+    resultDir: isDirectoryLost(record) ? "" : context.resultDirectory,
     copies: copiesOf(record, context),
+    ...deletionsField(record, context.nodeName),
     node: nodeOf(value, started, context),
     defaultEnv: shown.variables,
     ...runFields(record, started, context),

@@ -141,8 +141,9 @@ function clipped(reason: string): string {
 
 function paceOf({ ports, session }: AllocatorDeps, tracked: Tracked): Situation["pace"] {
   const trouble = tracked.refusal ?? tracked.failure;
-  // A cordoned node would not start the job.
-  if (session.isCordoned || ports.clock.now() < (trouble?.until ?? 0)) return "wait";
+  // Such a node would not start the job.
+  if (session.isCordoned || session.isShortOfSpace) return "wait";
+  if (ports.clock.now() < (trouble?.until ?? 0)) return "wait";
   return trouble === undefined ? "full" : "probe";
 }
 

@@ -223,6 +223,7 @@ function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string
     );
   }
   if (node.cordoned) return "is cordoned";
+  if (node.isShortOfSpace) return "is short of disk space (blanket doctor)";
   const reason = whyNotHere(needs, fault, withKeptRoom(deps, record, needs, groups));
   // External workers need no keeper, so the node may still be able to run the task.
   if (reason === "" || !node.keeperProblem || isRemoteDriver(deps, needs.driver)) return reason;

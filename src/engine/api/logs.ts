@@ -132,7 +132,7 @@ function outputApi(deps: LogApiDeps, choice?: ItemChoice): OutputControl {
 }
 
 function logsOf({ deps, id, files, item }: State, attempt: number | undefined): AttemptLogs {
-  return { replica: deps.replica, id, attempt, files, item };
+  return { replica: deps.replica, members: deps.members, id, attempt, files, item };
 }
 
 async function searchLog(

@@ -3,7 +3,7 @@ import { type DriverOffer, toDriverView } from "../../core/driver/offer.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { buildFields } from "../../core/membership/build.ts";
-import { toFenceView, withheldSlots } from "../../core/membership/health.ts";
+import { diskFacts, toFenceView, withheldSlots } from "../../core/membership/health.ts";
 import { accountsFact } from "../../core/membership/isolation.ts";
 import { type Member, roomOfMember } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
@@ -278,6 +278,7 @@ function localView({ ports, options, session, workers, members }: NodeApiDeps): 
     ...keeperField(workers.keeperProblem()),
     ...unappliedField(options.unapplied?.()),
     ...healthFields(session),
+    ...diskFacts(session),
     lag: 0,
     equalAt: null,
     gaps: 0,
@@ -372,6 +373,7 @@ function peerView(deps: NodeApiDeps, seen: SeenMember): NodeView {
     ...keeperField(member.keeperProblem),
     ...unappliedField(member.unapplied),
     ...healthFields(member),
+    ...diskFacts(member),
     ...rotationField(ports, seen),
     ...(deps.releaseGate.refused().some(({ id }) => id === member.id) && { isRefused: true }),
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),

@@ -8,12 +8,18 @@ import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { logName, logStreams, streamOfLog } from "../../core/log/live.ts";
 import { logLossText } from "../../core/log/loss.ts";
-import { fitsInRequest, patternProblem } from "../../core/output/exclude.ts";
+import {
+  excludeMatcher,
+  fitsInRequest,
+  partsAtTop,
+  patternProblem,
+} from "../../core/output/exclude.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
 import { outputMatcher } from "../../core/output/select.ts";
 import { reportName } from "../../core/pack/report.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
+import { deletionText, deletionViews, whyDeleted } from "../../core/task/deletions.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import { type ArchivePart, isFiltered } from "../../core/task/results.ts";
 import type { Archive } from "../../ports/control/logs.ts";
@@ -53,15 +59,15 @@ export async function openResult(
   const storedPath = item ? `${item.index}/${path}`.replace(/\/$/, "") : path;
   if (wanted.outputs) return openStored(deps, await requireStored(deps, wanted), storedPath);
   const files = item?.files ?? createResultFiles(deps);
-  const logs = { replica: deps.replica, id, attempt, files, item };
+  const logs = { replica: deps.replica, members: deps.members, id, attempt, files, item };
   const found = await openPath(logs, path).catch(asUnavailable);
   if (found !== undefined && !(found instanceof BlanketError)) return found;
   const stored = await findStored(deps, wanted);
-  if (stored === undefined) throw found ?? noResult(id, path);
+  if (stored === undefined) throw found ?? (await whyMissing(logs, path));
   if (found === undefined && (await files.open(id, "", attempt)) !== undefined)
-    throw noResult(id, path);
+    throw await whyMissing(logs, path);
   if (isOutput(stored, storedPath)) return openStored(deps, stored, storedPath);
-  throw await withOutputsHint(deps, stored, found ?? noResult(id, ""));
+  throw await withOutputsHint(deps, stored, found ?? (await whyMissing(logs, "")));
 }
 
 function openPath(logs: AttemptLogs, path: string): Promise<ResultNode | undefined> {
@@ -87,7 +93,7 @@ export async function packResults(
     return { id, tarBytes: stored.blob.sizeBytes, bytes: skipBytes(bytes, part.offset) };
   }
   const files = item?.files ?? createResultFiles(deps);
-  const logs = { replica: deps.replica, id, attempt, files, item };
+  const logs = { replica: deps.replica, members: deps.members, id, attempt, files, item };
   const bytes = await packWithLosses(logs, part).catch(asUnavailable);
   if (bytes instanceof BlanketError) {
     const stored = await findStored(deps, wanted);
@@ -107,12 +113,15 @@ async function packWithLosses(logs: AttemptLogs, part: ArchivePart) {
   const { id, attempt, files, item } = logs;
   const ended = await lossesOfEnded(logs, logStreams);
   const cuts = await (item ? holesOf : cutsOfItems)(logs, logStreams);
-  const lacks = [...cuts, ...ended].map(
-    (loss) => [logName(loss.stream ?? "stdout"), logLossText(loss)] as const,
-  );
+  const lacks = [
+    ...[...cuts, ...ended].map(
+      (loss) => [logName(loss.stream ?? "stdout"), logLossText(loss)] as const,
+    ),
+    ...(await wantedEnvironments(logs, part)),
+  ];
   const bytes = await files.pack(id, attempt, { ...part, ...(lacks.length > 0 && { lacks }) });
   if (bytes !== undefined) return bytes;
-  const { code, message, details } = noResult(id, "");
+  const { code, message, details } = await whyMissing(logs, "");
   return new BlanketError(code, message, {
     ...details,
     ...(ended.length > 0 && { losses: ended }),
@@ -134,6 +143,41 @@ function checkFilter({ outputs }: Wanted, part: ArchivePart): void {
 
 function invalidFilter(message: string): BlanketError {
   return new BlanketError("QUERY_INVALID", message, { field: "exclude" });
+}
+
+/** The virtual environments that were deleted from these files, each with the reason. */
+async function deletedEnvironments({ replica, members, id, attempt, files }: AttemptLogs) {
+  const record = await replica.fetch(id);
+  const deleted = new Map<string, string>();
+  for (const deletion of record ? deletionViews(record, members.nameOf) : []) {
+    for (const path of deletion.paths ?? []) {
+      // Another attempt, or another node's copy, may not be affected.
+      const found = await files.open(id, path, attempt);
+      if (found?.kind === "directory" && !found.entries.some(({ name }) => partsAtTop.has(name)))
+        deleted.set(path, deletionText(deletion));
+    }
+  }
+  return [...deleted];
+}
+
+async function wantedEnvironments(logs: AttemptLogs, { environments, exclude = [] }: ArchivePart) {
+  if (environments === false) return [];
+  const isExcluded = excludeMatcher(exclude);
+  return (await deletedEnvironments(logs)).filter(([path]) => !isExcluded(path, true));
+}
+
+/** Names the deletion that took the path, if there was one. */
+async function whyMissing(logs: AttemptLogs, path: string): Promise<BlanketError> {
+  const { replica, members, id, attempt, files } = logs;
+  const record = await replica.fetch(id);
+  const ofAll = record && whyDeleted(record, "files", members.nameOf);
+  const why =
+    ofAll !== undefined && (await files.open(id, "", attempt)) === undefined
+      ? ofAll
+      : (await deletedEnvironments(logs)).find(([root]) => path.startsWith(`${root}/`))?.[1];
+  if (why === undefined) return noResult(id, path);
+  const message = `${id} has no ${path === "" ? "results" : `file ${shownName(path)}`}: ${why}.`;
+  return new BlanketError("FILE_UNKNOWN", message, { id, path: shownName(path) });
 }
 
 function noResult(id: TaskId, path: string): BlanketError {

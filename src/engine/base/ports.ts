@@ -64,7 +64,8 @@ export interface EnginePorts {
   readonly network: Network;
   readonly keyring: KeyringStore;
   readonly hash: Hash;
-  readonly host: () => HostStatus;
+  /** The disk's figures may be some seconds old, unless `diskAgeMsMax` asks for newer ones. */
+  readonly host: (diskAgeMsMax?: number) => HostStatus;
   /** The network interface on which `peer` reaches this machine as `host`. Throws if unknown. */
   readonly interfaceOf?: (host: string, peer: string) => Promise<string>;
   readonly plugins?: () => readonly PluginStatus[];

@@ -2,7 +2,7 @@ import type { AllocationStatus } from "../../core/allocation/allocation.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { KnownCards } from "../../core/gpu/identify.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { AutoSlots, Fence } from "../../core/membership/health.ts";
+import type { AutoSlots, DiskWarning, Fence } from "../../core/membership/health.ts";
 import type { Temporary, Member } from "../../core/membership/member.ts";
 import type { Store } from "../../ports/store.ts";
 import type { ServedAt, EngineOptions } from "./ports.ts";
@@ -47,6 +47,10 @@ export interface Session {
   isShutOut?: boolean;
   /** The task types that this node avoids. Unset until there has been one. */
   fences?: readonly Fence[];
+  /** The node starts no task for lack of disk space. */
+  isShortOfSpace?: boolean;
+  /** Null once there has been one, because a description keeps the fields that an update omits. */
+  diskWarning?: DiskWarning | null;
   absentDirectories?: readonly string[];
   accountFacts?: Pick<Member, "absentAccounts" | "absentHomes" | "awaitsIsolation">;
   autoSlots?: AutoSlots;

@@ -40,8 +40,6 @@ export interface Copies extends Loop, Resettable, Pick<CopyReceiver, "receive"> 
    * @throws NODE_AWAY, FILES_GONE
    */
   logEnd(record: TaskRecord, bytesMax: number): Promise<string>;
-  /** A quota has deleted the task's files from this node. */
-  filesDeleted(id: TaskId): void;
 }
 
 interface State {
@@ -128,9 +126,6 @@ export function createCopies(deps: SendDeps): Copies {
     onlyOn: (nodes) => countOnlyOn(deps, nodes),
     logEnd: ({ id, decided }, bytesMax) =>
       readLogEnd(deps, id, Math.max(1, decided.value.n), bytesMax),
-    filesDeleted(id) {
-      if (replica.rows.get(id)?.details?.hasCopies === true) state.directories.add(id);
-    },
   };
 }
 

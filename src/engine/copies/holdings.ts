@@ -4,7 +4,9 @@ import {
   endedAttemptsOf,
   holderOf,
   holdingsOf,
+  withDeletion,
   withHolding,
+  type Deletion,
   type Holding,
 } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -42,23 +44,26 @@ export async function refreshHolding(
 ): Promise<TaskRecord | undefined> {
   const record = await listedRecord(deps, id);
   // Avoid the lock if possible, because it delays updates of a keyed task.
-  if (record === undefined || (await changedHolding(deps, record)) === undefined) return record;
+  if (record === undefined || (await changedHolding(deps, record, undefined, [])) === undefined)
+    return record;
   return deps.collector.withDeletionLock(id, () => recordHolding(deps, id));
 }
 
 /**
  * As `refreshHolding`, for a caller that has the deletion lock. Without the lock, the write could
- * bring back a deleted record. `arrived` is an attempt whose directory was just copied here.
+ * bring back a deleted record. `arrived` is an attempt whose directory was just copied here,
+ * and `deletions` are what this node has just deleted.
  */
 export async function recordHolding(
   deps: HoldingsDeps,
   id: TaskId,
   arrived?: number,
+  deletions: readonly Deletion[] = [],
 ): Promise<TaskRecord | undefined> {
   const { replica, options } = deps;
   const record = await listedRecord(deps, id);
   if (record === undefined) return undefined;
-  const holding = await changedHolding(deps, record, arrived);
+  const holding = await changedHolding(deps, record, arrived, deletions);
   if (holding === undefined) return record;
   return replica.hold(id, async () => {
     const task = await replica.load(id);
@@ -73,7 +78,8 @@ export async function recordHolding(
 async function changedHolding(
   deps: HoldingsDeps,
   record: TaskRecord,
-  arrived?: number,
+  arrived: number | undefined,
+  deletions: readonly Deletion[],
 ): Promise<Holding | undefined> {
   const { ports, options } = deps;
   const { files } = ports;
@@ -88,6 +94,20 @@ async function changedHolding(
     } else if (!isOwn && (isCopy || (await isInherited(deps, record, attempt)))) has.push(attempt);
   }
   const tail = (await files.readTail(record.id))?.attempt;
-  const found = { change: before.change, has, lost, ...(tail === undefined ? {} : { tail }) };
+  const found = {
+    change: before.change,
+    has,
+    lost,
+    ...(tail === undefined ? {} : { tail }),
+    ...deletedField(before, deletions, lost),
+  };
   return sameData(found, before) ? undefined : { ...found, change: before.change + 1 };
+}
+
+/** A node that had only the tail of a log has lost no results. */
+function deletedField(before: Holding, added: readonly Deletion[], lost: readonly number[]) {
+  const deleted = added
+    .reduce(withDeletion, before.deleted ?? [])
+    .filter(({ what }) => what !== "files" || lost.length > 0);
+  return deleted.length === 0 ? {} : { deleted };
 }

@@ -1,5 +1,6 @@
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { roomBytes } from "../../core/health/disk.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { NodeRequest, RpcResponse } from "../../core/peer/rpc.ts";
@@ -85,13 +86,13 @@ async function download(
 
 /** The node needs space for its own work. @throws STORE_UNAVAILABLE */
 function assertRoom({ ports, options }: ReceiveDeps, bytes: number): void {
-  const { disk } = ports.host();
-  if (disk.totalBytes === 0 || bytes <= disk.freeBytes / 2) return;
+  const { disk } = ports.host(0);
+  if (bytes <= roomBytes(disk)) return;
   const freeBytes = disk.freeBytes + ports.files.dropSettledBlobs();
-  if (bytes <= freeBytes / 2) return;
+  if (bytes <= roomBytes({ ...disk, freeBytes })) return;
   throw new BlanketError(
     "STORE_UNAVAILABLE",
-    `the copy takes ${bytesText(bytes)}, more than half of the ${bytesText(freeBytes)} available on ${options.name}; free some disk space.`,
+    `the copy takes ${bytesText(bytes)}, and would leave ${options.name} short of disk space, with ${bytesText(freeBytes)} free now; free some disk space.`,
     { bytes, freeBytes },
   );
 }

@@ -11,6 +11,7 @@ import type { ExternalTerms, JournalStarting } from "../../core/store/journal.ts
 import type { WorkerView, StoredWorker } from "../../core/worker.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { findWorker } from "./find-worker.ts";
+import { groupKey, type Obstacles, type Purpose, summaryOf } from "./slot-groups.ts";
 import { gpuSlotId, gpuSlotNumber, newId } from "./worker-ids.ts";
 
 /** A slot on this node that runs one task at a time. */
@@ -87,6 +88,8 @@ export interface Workers {
   /** While the keeper has a problem, only workers that need no keeper accept tasks. */
   setKeeperProblem(problem: string | undefined): void;
   keeperProblem(): string | undefined;
+  /** While the node is short of disk space, no worker accepts tasks. */
+  setShortOfSpace(isShort: boolean): void;
   /** At most this many of the node's own slots run tasks. Those beyond it finish theirs. */
   limitSlots(count: number): void;
   /** Forgets all task assignments and user-added workers, before both are reloaded. */
@@ -108,14 +111,13 @@ export interface Workers {
   free(): number;
 }
 
-interface State {
+interface State extends Obstacles {
   readonly options: EngineOptions;
   readonly ledger: Ledger;
   readonly workers: Map<string, Worker>;
   readonly groups: Map<string, SlotGroup>;
   offers: readonly DriverOffer[];
   number: number;
-  keeperProblem?: string | undefined;
   slotLimit?: number;
   /** Extra slots for adopted attempts that lack their own. Each keeps one real slot idle. */
   readonly surplus: Set<Worker>;
@@ -165,10 +167,8 @@ export function createWorkers(options: EngineOptions): Workers {
       else refresh(state, worker);
     },
     refresh: (worker) => refresh(state, worker),
-    setKeeperProblem(problem) {
-      state.keeperProblem = problem;
-      for (const worker of workers.values()) refresh(state, worker);
-    },
+    setKeeperProblem: (keeperProblem) => setObstacle(state, { keeperProblem }),
+    setShortOfSpace: (isShortOfSpace) => setObstacle(state, { isShortOfSpace }),
     keeperProblem: () => state.keeperProblem,
     limitSlots(count) {
       state.slotLimit = count;
@@ -287,7 +287,6 @@ function countSlots({ groups }: State, which: "members" | "free"): number {
   return count;
 }
 
-type Purpose = Pick<SlotGroup, "driver" | "isForGpus">;
 type NewWorker = Pick<Worker, "tags" | "kind" | "createdAt" | "external">;
 
 function add(state: State, wanted: NewWorker & Pick<Slot, "kind">): Slot {
@@ -326,8 +325,14 @@ function put(
   return worker;
 }
 
-function acceptsTasks({ keeperProblem }: State, { paused, stopping, group }: Worker): boolean {
-  return !paused && !stopping && (keeperProblem === undefined || !needsKeeper(group));
+function setObstacle(state: State, change: Obstacles): void {
+  Object.assign(state, change);
+  for (const worker of state.workers.values()) refresh(state, worker);
+}
+
+function acceptsTasks(state: State, { paused, stopping, group }: Worker): boolean {
+  if (paused || stopping || state.isShortOfSpace) return false;
+  return state.keeperProblem === undefined || !needsKeeper(group);
 }
 
 /** Whether the group's tasks run on this machine. */
@@ -375,26 +380,9 @@ function remove(state: State, worker: Worker): void {
   if (surplus.delete(worker) || isLimited(state)) applySlotLimit(state);
 }
 
-/** External workers have groups of their own, because they cannot run every type. */
-function groupKey(
-  { tags, external }: Pick<Worker, "tags" | "external">,
-  { driver, isForGpus }: Purpose,
-): string {
-  // The key of a driver's group is its name, which has no space.
-  if (isForGpus) return "GPU slots";
-  return driver ?? `slots ${[external !== undefined, ...tags.toSorted()].join("\n")}`;
-}
-
 function summaries(state: State): readonly WorkerGroup[] {
-  return Array.from(state.groups.values(), (group) => summaryOf(state, group));
-}
-
-function summaryOf(state: State, group: SlotGroup): WorkerGroup {
-  const { tags, isExternal, isForGpus, driver, members, free } = group;
-  const room = roomOf(group, state.ledger.room());
-  const summary = { node: state.options.name, tags, free: free.size, isExternal, isForGpus, room };
-  if (driver !== undefined) return { ...summary, driver, total: members.size };
-  let total = 0;
-  for (const worker of members) if (acceptsTasks(state, worker)) total += 1;
-  return { ...summary, total, ...(state.keeperProblem !== undefined && { lacksKeeper: true }) };
+  return Array.from(state.groups.values(), (group) => {
+    const accepting = [...group.members].filter((worker) => acceptsTasks(state, worker)).length;
+    return summaryOf(state, group, accepting);
+  });
 }

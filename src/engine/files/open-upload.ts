@@ -5,11 +5,13 @@ import type { TaskRecord } from "../../core/record/record.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isInputFile, uploadsOf } from "../../core/spec/group-files.ts";
 import { pathBelow } from "../../core/spec/spec.ts";
+import { whyDeleted } from "../../core/task/deletions.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import { sealedUploadGone } from "../../core/task/sealed-environment.ts";
 import type { ResultNode, TreeFile } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
 import { everyNode, fetchBlobs } from "./fetch-blobs.ts";
 import { expandLists } from "./file-lists.ts";
 import { namedHolders } from "./possible-holders.ts";
@@ -18,6 +20,7 @@ interface OpenUploadDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
+  readonly replica: Replica;
 }
 
 /**
@@ -87,6 +90,11 @@ export async function fetchUploads(
     const { path, sha256 } = upload;
     if (await deps.ports.files.hasBlob(sha256)) continue;
     if (unreachable.length === 0 && upload.isEnvironment) throw sealedUploadGone(upload);
+    const why = unreachable.length === 0 ? await whyUploadsDeleted(deps, record) : undefined;
+    if (why !== undefined) {
+      const message = `the uploaded ${upload.unpack ? "directory" : "file"} ${path} is gone: ${why}; submit the task with it again.`;
+      throw new BlanketError("FILES_GONE", message, { id: record.id, path });
+    }
     if (unreachable.length === 0 && wasHolderRemoved(deps, record)) {
       throw new BlanketError(
         "FILES_GONE",
@@ -102,6 +110,17 @@ export async function fetchUploads(
       { path },
     );
   }
+}
+
+/** The record of the outermost group says so for all of its members. */
+export async function whyUploadsDeleted(
+  deps: OpenUploadDeps,
+  record: TaskRecord,
+): Promise<string | undefined> {
+  const { member } = record.decided.spec;
+  if (member === undefined) return whyDeleted(record, "uploads", deps.members.nameOf);
+  const group = await deps.replica.fetch(member.group);
+  return group && whyUploadsDeleted(deps, group);
 }
 
 function wasHolderRemoved({ members }: OpenUploadDeps, record: TaskRecord): boolean {

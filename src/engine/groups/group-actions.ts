@@ -17,6 +17,7 @@ import { ownState } from "../../core/task/state.ts";
 import { withStayOfRetry } from "../../core/task/stay.ts";
 import { underRights } from "../access/task-rights.ts";
 import { isStranded } from "../consensus/take-over.ts";
+import { fetchUploads, whyUploadsDeleted } from "../files/open-upload.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { MemberStates } from "../query/member-states.ts";
@@ -82,6 +83,9 @@ export async function retryGroup(
     const advice = repeatAdvice(await deps.plans.of(decided.spec), decided.spec);
     throw refused(group, `succeeded, so it has nothing to retry; ${advice}`);
   }
+  // Its members would wait for files that no node has.
+  if ((await whyUploadsDeleted(deps, group)) !== undefined)
+    await fetchUploads(deps, group, spec.files);
   if (options.isDryRun) return { record: group, steps };
   return inTurn(async () => ({ record: await reopen(deps, group, spec, isPlain), steps }));
 }

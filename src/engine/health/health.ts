@@ -4,10 +4,11 @@ import type { TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import type { Lifecycle } from "../base/lifecycle.ts";
 import { type AutoSlotsDeps, createAutoSlots } from "./auto-slots.ts";
+import { createDiskGate, type DiskGate, type DiskGateDeps } from "./disk-gate.ts";
 import { createFailedNodes, type FailedNodes } from "./failed-nodes.ts";
 import { createFences, type Fences, type FencesDeps } from "./fences.ts";
 
-interface HealthDeps extends FencesDeps, AutoSlotsDeps {
+interface HealthDeps extends FencesDeps, AutoSlotsDeps, DiskGateDeps {
   readonly lifecycle: Lifecycle;
 }
 
@@ -15,15 +16,20 @@ interface HealthDeps extends FencesDeps, AutoSlotsDeps {
 export interface Health {
   readonly fences: Fences;
   readonly failedNodes: FailedNodes;
+  readonly diskGate: DiskGate;
   /** Call this before the attempt's worker is freed, or it could take one more task to fail. */
   endedHere(record: TaskRecord, attempt: number, outcome: Outcome): void;
 }
+
+/** Very short tasks share one reading of the disk. */
+const diskAgeMsMax = 10;
 
 /** `pick` is called when this node may be able to take more tasks. */
 export function createHealth(deps: HealthDeps, pick: () => void): Health {
   const { options, members, replica, lifecycle } = deps;
   const fences = lifecycle.add(createFences(deps, pick));
   const failedNodes = createFailedNodes(deps);
+  const diskGate = createDiskGate(deps);
   const observers = [fences, failedNodes];
   if (options.slotsMin !== undefined) lifecycle.add(createAutoSlots(deps, options.slotsMin, pick));
 
@@ -42,7 +48,9 @@ export function createHealth(deps: HealthDeps, pick: () => void): Health {
   return {
     fences,
     failedNodes,
+    diskGate,
     endedHere(record, attempt, outcome) {
+      diskGate.check(diskAgeMsMax);
       if (outcome.kind !== "success" && members.isAlone()) return;
       observe(record, { node: options.nodeId, attempt, outcome });
     },

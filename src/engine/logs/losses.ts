@@ -11,17 +11,20 @@ import { newestAttemptOf } from "../../core/record/holder.ts";
 import type { Started, TaskRecord } from "../../core/record/record.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { decodeCodes } from "../../core/spec/pack.ts";
+import { whyDeleted } from "../../core/task/deletions.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { ResultFile } from "../../ports/files.ts";
 import { readWhole } from "../files/blob-text.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
+import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 
 /** The logs of an attempt of a task, or of a pack's item. */
 export interface AttemptLogs {
   readonly replica: Replica;
+  readonly members: Pick<Members, "nameOf">;
   readonly id: TaskId;
   /** Default: the newest. */
   readonly attempt: number | undefined;
@@ -77,7 +80,7 @@ export async function lossesOfEnded(
   const outcome = n === record.decided.value.n ? finalOutcome(record) : undefined;
   const end = outcome ?? record.ended[n];
   if (started === undefined || end === undefined) return [];
-  const deleted = await deletions(logs, streams, n, hadLogs(record, started, end));
+  const deleted = await deletions(logs, record, streams, n, hadLogs(record, started, end));
   const { unwrittenBytes: sizeBytes } = end;
   if (deleted.length > 0 || sizeBytes === undefined) return deleted;
   return [{ cause: "unwritten", ...(sizeBytes > 0 && { sizeBytes }) }];
@@ -89,7 +92,13 @@ function hadLogs({ decided }: TaskRecord, { pid }: Started, end: Outcome): boole
   return pid > 0 || (decided.spec.driver !== undefined && end.exitCode !== undefined);
 }
 
-async function deletions(logs: AttemptLogs, streams: Streams, n: number, isExpected: boolean) {
+async function deletions(
+  logs: AttemptLogs,
+  record: TaskRecord,
+  streams: Streams,
+  n: number,
+  isExpected: boolean,
+) {
   const { id, item } = logs;
   const files = item?.packFiles ?? logs.files;
   const missing: LogLoss[] = [];
@@ -100,7 +109,8 @@ async function deletions(logs: AttemptLogs, streams: Streams, n: number, isExpec
   }
   if (missing.length === 0) return missing;
   if (await files.open(id, "", n)) return isExpected ? missing : [];
-  return [{ cause: "deleted" } as const];
+  const detail = whyDeleted(record, "files", logs.members.nameOf);
+  return [{ cause: "deleted", ...(detail !== undefined && { detail }) } as const];
 }
 
 /** As `lossesOfEnded`. @throws FILE_UNKNOWN if a log was deleted, which must not look empty */

@@ -35,3 +35,15 @@ export function groupsFor(seen: SeenMember, needs: Needs): readonly WorkerGroup[
     (group) => group.total > 0 && suits(group, needs),
   );
 }
+
+/** Whether only a shortage of disk space keeps a live node from running such a task. */
+export function lacksOnlySpace(seen: SeenMember, needs: Needs): boolean {
+  const { isShortOfSpace, groups, gpuSlots, ...rest } = seen.member;
+  if (!isShortOfSpace) return false;
+  const member = {
+    ...rest,
+    groups: groups.map((group) => ({ ...group, slots: 1 })),
+    ...(gpuSlots && { gpuSlots: { ...gpuSlots, slots: 1 } }),
+  };
+  return couldRun({ ...seen, member }, needs);
+}

@@ -81,6 +81,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         results: options.resultsDirectory,
         storeless: storeProblem !== undefined,
         keeperProblem: workers.keeperProblem() ?? "",
+        ...spaceFacts(session),
         ...(session.fences && { fences: session.fences }),
         ...(session.absentDirectories && { absentDirectories: session.absentDirectories }),
         ...session.accountFacts,
@@ -133,6 +134,13 @@ function clashFacts(entries: readonly TypeEntry[]): Partial<MemberFacts> {
   });
   if (clashes.length === 0) return {};
   return { clashingFiles: Object.fromEntries(clashes.slice(0, limits.memberUnappliedMax)) };
+}
+
+function spaceFacts({ isShortOfSpace, diskWarning }: Session): Partial<MemberFacts> {
+  return {
+    ...(isShortOfSpace !== undefined && { isShortOfSpace }),
+    ...(diskWarning !== undefined && { diskWarning }),
+  };
 }
 
 function leavingFacts({ isLeaving, hoursSentTo }: Session): Partial<MemberFacts> {

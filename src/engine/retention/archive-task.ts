@@ -1,22 +1,23 @@
 import { BlanketError } from "../../core/errors.ts";
+import { roomBytes } from "../../core/health/disk.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { holdersOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { type ExportTasksDeps, exportedTask } from "../query/export-tasks.ts";
 
 /**
- * Archives a task before it is deleted. Refuses if its files exceed half of the free disk space,
- * because the node needs space for other work.
+ * Archives a task before it is deleted. Refuses if that could leave the node short of space.
  * @throws STORE_UNAVAILABLE
  */
 export async function archiveTask(deps: ExportTasksDeps, record: TaskRecord): Promise<void> {
   const { files, host } = deps.ports;
-  const { freeBytes, totalBytes } = host().disk;
+  const { disk } = host();
+  const { freeBytes } = disk;
   const bytes = await files.usedBytes(record.id);
-  if (totalBytes > 0 && bytes > freeBytes / 2) {
+  if (bytes > roomBytes(disk)) {
     throw new BlanketError(
       "STORE_UNAVAILABLE",
-      `the task's files take ${bytes} bytes, more than half of the ${freeBytes} bytes available; free some disk space.`,
+      `the task's files take ${bytes} bytes, too many for the ${freeBytes} bytes available; free some disk space.`,
       { bytes, freeBytes },
     );
   }

@@ -14,12 +14,11 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "./collect.ts";
-import { diskShare } from "./disk-share.ts";
 import { createHistoryLimit } from "./history-limit.ts";
-import { createResultsQuota } from "./results-quota.ts";
+import { enforceResultsQuotas, type ResultsQuotaDeps } from "./results-quota.ts";
 import type { UploadPruner } from "./unused-uploads.ts";
 
-interface CleanerDeps {
+interface CleanerDeps extends ResultsQuotaDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -47,9 +46,8 @@ const roundIntervalMs = 60_000;
 /** Tasks deleted per batch, so that a large backlog is cleared in many short steps. */
 const batchTasks = 200;
 
-/** `onQuota` is called for each task whose files a quota has deleted. */
-export function createCleaner(deps: CleanerDeps, onQuota: (id: TaskId) => void): Cleaner {
-  const { clock, log, files, host } = deps.ports;
+export function createCleaner(deps: CleanerDeps): Cleaner {
+  const { clock, log, files } = deps.ports;
   let archiveBytes = 0;
   const history = createHistoryLimit(deps);
   /** Each step runs even if an earlier one fails. */
@@ -58,13 +56,12 @@ export function createCleaner(deps: CleanerDeps, onQuota: (id: TaskId) => void):
     ["failed to shorten the history", history.enforce],
     ["failed to delete the files of expired tasks", () => deleteExpiredFiles(deps)],
     ["failed to delete unused uploads", deps.uploadPruner.prune],
-    ["failed to enforce the results quota", createResultsQuota(deps, onQuota)],
+    ["failed to enforce the results quota", () => enforceResultsQuotas(deps)],
     ["failed to enforce the archive quota", enforceArchiveQuota],
   ];
 
   async function enforceArchiveQuota(): Promise<void> {
-    const bytesMax = deps.options.retention.archiveBytesMax ?? diskShare(host(), 1 / 4);
-    archiveBytes = await files.boundKept(bytesMax);
+    archiveBytes = await files.boundKept(deps.options.retention.archiveBytesMax ?? Infinity);
   }
 
   async function round(): Promise<void> {

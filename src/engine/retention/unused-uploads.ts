@@ -1,4 +1,4 @@
-import { isDiskLow, type UnusedUploads } from "../../core/health/disk.ts";
+import type { UnusedUploads } from "../../core/health/disk.ts";
 import { limits } from "../../core/limits.ts";
 import { blobGraceMs } from "../../core/output/blob-uses.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
@@ -21,9 +21,16 @@ interface UploadPrunerDeps {
   readonly votes: Votes;
 }
 
-/** Deletes the blobs that no record refers to: after an hour, or sooner if the disk is low. */
+/** Deletes the blobs that no record refers to after an hour. */
 export interface UploadPruner extends Loop {
   prune(): Promise<void>;
+  /**
+   * Also deletes these blobs, although ended tasks refer to them. It spares those that were used
+   * within the hour, and those of unfinished tasks.
+   */
+  pruneWith(expendable: ReadonlySet<string>): Promise<void>;
+  /** Ends the hour early for those that no record is on its way to. Returns the space freed. */
+  dropSettled(): number;
   /** A client was told that the blob is here, and is expected to submit a task with it. */
   confirm(sha256: string): void;
   /** As of the last pruning. Undefined if there are none. */
@@ -49,13 +56,15 @@ export function createUploadPruner(deps: UploadPrunerDeps): UploadPruner {
   let cancel: (() => void) | undefined;
   let isStarted = false;
 
-  const prune = () =>
+  const pruneWith: UploadPruner["pruneWith"] = (expendable) =>
     turns.run("prune", async () => {
       // Until all tasks are loaded, an upload that is in use could look unreferenced.
       if (deps.session.phase !== "ready") return;
-      const { bytes, keptForMs } = await pruneUploads(state);
+      const { bytes, keptForMs } = await pruneUploads(state, expendable);
       found = { bytes, keptUntil: clock.monotonic() + keptForMs };
     });
+
+  const prune = () => pruneWith(new Set());
 
   function pruneSoon(): void {
     if (!isStarted) return;
@@ -82,6 +91,12 @@ export function createUploadPruner(deps: UploadPrunerDeps): UploadPruner {
 
   return {
     prune,
+    pruneWith,
+    dropSettled() {
+      const freedBytes = deps.ports.files.dropSettledBlobs();
+      found = { ...found, bytes: Math.max(0, found.bytes - freedBytes) };
+      return freedBytes;
+    },
     confirm(sha256) {
       const earlier = state.confirmations.get(sha256);
       if (earlier === undefined) state.confirmations.set(sha256, [clock.monotonic()]);
@@ -100,18 +115,16 @@ export function createUploadPruner(deps: UploadPrunerDeps): UploadPruner {
   };
 }
 
-async function pruneUploads(state: State) {
+async function pruneUploads(state: State, expendable: ReadonlySet<string>) {
   const { ports } = state.deps;
   expireConfirmations(state);
-  const { needed, lists } = uploadsNeeded(state.deps);
+  const { needed, lists } = uploadsNeeded(state.deps, expendable);
   state.needed = needed;
   try {
     for (const list of lists) {
       for (const { sha256 } of (await readFileList(ports, list)) ?? []) needed.add(sha256);
     }
-    const left = await ports.files.pruneBlobs((sha256) => needed.has(sha256));
-    const freedBytes = isDiskLow(ports.host().disk) ? ports.files.dropSettledBlobs() : 0;
-    return { ...left, bytes: Math.max(0, left.bytes - freedBytes) };
+    return await ports.files.pruneBlobs((sha256) => needed.has(sha256));
   } finally {
     state.needed = undefined;
   }
@@ -130,9 +143,10 @@ function expireConfirmations({ deps, confirmations }: State): void {
  * Includes the uploads of tasks whose first write is unfinished, and of edits that this node has
  * voted for, because a later claim may find that the edit was decided.
  */
-function uploadsNeeded({ replica, votes }: UploadPrunerDeps) {
+function uploadsNeeded({ replica, votes }: UploadPrunerDeps, expendable: ReadonlySet<string>) {
   const { rows } = replica;
   const needed = new Set(rows.blobs());
+  for (const sha256 of expendable) needed.delete(sha256);
   const lists = new Set(rows.fileLists());
   for (const { id, working } of replica.liveTasks()) {
     const edited = votes.get(id, epochOf(working))?.edited?.files ?? [];

@@ -69,7 +69,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     (quorums?.stranded ?? 0) > 0 &&
     !nodes.some(({ name, state }) => name === node && state !== "alive");
   const findings = [
-    ...ownFindings(facts),
+    ...ownFindings(facts, own),
     ...isolationFindings(status.node, status.isolation, facts.risks),
     // Its status says more about these two.
     ...(own ? nodeFindings(own, status.node, now) : []).filter(

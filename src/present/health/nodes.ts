@@ -1,6 +1,12 @@
 import { bytesText } from "../../core/bytes.ts";
 import { formatDuration } from "../../core/duration.ts";
-import { diskBytesMin, isDiskLow, type UnusedUploads } from "../../core/health/disk.ts";
+import {
+  type DiskFacts,
+  diskProblem,
+  freeSpaceText,
+  isDiskShort,
+  type UnusedUploads,
+} from "../../core/health/disk.ts";
 import type { Finding } from "../../core/health/finding.ts";
 import { describeFence, describeLowered } from "../../core/membership/health.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
@@ -30,7 +36,7 @@ export function nodeFindings(node: NodeView, observer: string, now: number): rea
   if (absence !== undefined) return [absence];
   if (isAsleep(node)) return wakeFindings(node, now);
   if (node.state === "left") return [];
-  const { name, keeperProblem, disk, lag } = node;
+  const { name, keeperProblem, lag } = node;
   const finding = findingOn("node", name);
   const offsetMs = node.clockOffsetMs ?? 0;
   const offset = `${formatDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? "ahead of" : "behind"}`;
@@ -38,7 +44,7 @@ export function nodeFindings(node: NodeView, observer: string, now: number): rea
   const lagging = `${name} has been out of sync for ${formatDuration(lag * 1_000)}; check its log and that of ${observer}`;
   return [
     keeperProblem !== undefined && keeperFinding(name, keeperProblem),
-    isDiskLow(disk) && diskFinding(name, disk),
+    diskProblem(node) !== undefined && diskFinding(node),
     Math.abs(offsetMs) > clockOffsetMsMax && finding("bad", "clocks", skewed),
     isOutOfSync(node) && finding("bad", "records", lagging),
     ...capacityFindings(node),
@@ -88,20 +94,15 @@ export function keeperFinding(name: string, problem: string): Finding {
   return findingOn("node", name)("bad", "keeper", `${name} cannot start tasks: ${problem}`);
 }
 
-export function diskFinding(
-  name: string,
-  disk: NodeView["disk"],
-  archiveBytes = 0,
-  unused?: UnusedUploads,
-): Finding {
+export function diskFinding(node: DiskFacts, archiveBytes = 0, unused?: UnusedUploads): Finding {
+  const { name, disk } = node;
   const finding = findingOn("node", name);
   const archive = archiveBytes > 0 ? `, archived tasks use ${bytesText(archiveBytes)}` : "";
-  const space = `${bytesText(disk.freeBytes)} of ${bytesText(disk.totalBytes)} free${archive}${unusedText(unused)}`;
-  if (!isDiskLow(disk)) return finding("ok", "disk", space);
-  const text = `${name} is low on disk space: ${space}`;
-  return disk.freeBytes < diskBytesMin
-    ? finding("bad", "disk", `${text}; free up space, or new tasks will be rejected`)
-    : finding("warning", "disk", text);
+  const space = `${freeSpaceText(disk)}${archive}${unusedText(unused)}`;
+  const problem = diskProblem(node, space);
+  if (problem === undefined) return finding("ok", "disk", space);
+  const severity = node.isShortOfSpace || isDiskShort(disk) ? "bad" : "warning";
+  return finding(severity, "disk", `${problem.headline}: ${problem.detail}`, problem.command);
 }
 
 function unusedText(unused: UnusedUploads | undefined): string {

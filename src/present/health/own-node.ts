@@ -63,7 +63,7 @@ type Build = ReturnType<typeof findingOn>;
 const filesMin = 1_024;
 const nodeVersionMin = 24;
 
-export function ownFindings(facts: OwnFacts): readonly Finding[] {
+export function ownFindings(facts: OwnFacts, view?: NodeView): readonly Finding[] {
   const { node, disk, archiveBytes, unusedUploads, plugins = [] } = facts.status;
   const finding = findingOn("node", node);
   const rules = [
@@ -84,7 +84,7 @@ export function ownFindings(facts: OwnFacts): readonly Finding[] {
   ];
   return [
     ...rules.flatMap((rule) => rule(facts, finding)),
-    diskFinding(node, disk, archiveBytes, unusedUploads),
+    diskFinding({ ...view, name: node, disk }, archiveBytes, unusedUploads),
     ...plugins.map((plugin) => pluginFinding(plugin, finding)),
   ];
 }

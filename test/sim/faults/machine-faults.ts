@@ -1,4 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
+import { hostStatus } from "../host/host-status.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 
@@ -111,6 +112,14 @@ export const machineFaults: readonly Fault[] = [
       pass(100, 20_000, () => {
         disk.fault = undefined;
       });
+    },
+  },
+  {
+    name: "disk short",
+    weight: 4,
+    strike(_world, machine, pass) {
+      machine.setFreeBytes(2 ** 20);
+      pass(3_000, 60_000, () => machine.setFreeBytes(hostStatus.disk.freeBytes));
     },
   },
   {

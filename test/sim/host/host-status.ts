@@ -9,6 +9,29 @@ export const hostStatus = {
   openFilesMax: 1_024,
 };
 
+/** Longer than the time between a node's checks of its disk. */
+const noticeMs = 2_500;
+/** As docs/monitoring.md has it for a disk of this size. */
+const shortBytes = 2 ** 30;
+
+export function createSimHost(now: () => number) {
+  let status = hostStatus;
+  let shortage: { readonly since: number; isNoticed: boolean } | undefined;
+  return {
+    read(diskAgeMsMax?: number) {
+      // A daemon that is frozen reads nothing.
+      if (shortage && diskAgeMsMax === 0) shortage.isNoticed ||= now() > shortage.since + noticeMs;
+      return status;
+    },
+    setFreeBytes(freeBytes: number): void {
+      status = { ...status, disk: { ...status.disk, freeBytes } };
+      shortage =
+        freeBytes < shortBytes ? (shortage ?? { since: now(), isNoticed: false }) : undefined;
+    },
+    noticedShortage: () => (shortage?.isNoticed ? shortage : undefined),
+  };
+}
+
 /** Each address has an interface of its own, so that the judge can tell them apart. */
 export function hostPorts(host: () => typeof hostStatus) {
   return { host, interfaceOf: async (address: string) => `if-${address}` };

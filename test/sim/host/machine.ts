@@ -22,7 +22,7 @@ import { createSimTypes, type SimType } from "../types.ts";
 import type { Witness } from "./commands.ts";
 import { commonOptions, traceLog } from "./daemon-setup.ts";
 import { createHostClock, type HostClock } from "./host-clock.ts";
-import { hostPorts, hostStatus } from "./host-status.ts";
+import { createSimHost, hostPorts } from "./host-status.ts";
 import type { MachineOptions } from "./machine-options.ts";
 import { createSimCalendar } from "./sim-calendar.ts";
 import { createSimDisk, type SimDisk } from "./sim-disk.ts";
@@ -55,6 +55,8 @@ export interface Machine {
   readonly disk: () => SimDisk;
   /** Changes the free space that the machine reports. Writes still succeed. */
   setFreeBytes(freeBytes: number): void;
+  /** Set while it is short of space and its daemon has had time to notice. New each time. */
+  noticedShortage(): object | undefined;
   readonly files: () => MemoryFiles;
   /** The items of packs that have started on it. */
   readonly itemRuns: readonly ItemRun[];
@@ -151,7 +153,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   const packs = createSimPacks(watch, () => files);
   let keeper = newKeeper();
   let files = createMemoryFiles({ clock });
-  let host = hostStatus;
+  const host = createSimHost(() => timeline.now());
   let isOn = true;
   let isSuspended = false;
   let daemon: Daemon | undefined;
@@ -201,7 +203,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       log,
       metrics,
       hash: sha256,
-      ...hostPorts(() => host),
+      ...hostPorts(host.read),
       gpus: options.gpus,
       power: options.power,
       keyring,
@@ -274,7 +276,8 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     tags: options.tags,
     slots: options.slots,
     disk: () => disk,
-    setFreeBytes: (freeBytes) => void (host = { ...host, disk: { ...host.disk, freeBytes } }),
+    setFreeBytes: host.setFreeBytes,
+    noticedShortage: host.noticedShortage,
     files: () => files,
     itemRuns: packs.runs,
     keeper: () => keeper,

@@ -39,6 +39,8 @@ function firstFault(rules: readonly Rule[], start: Start): string | undefined {
 
 type Rule = (start: Start) => string | undefined;
 
+const startsInShortage = new WeakMap<object, number>();
+
 /** Those of docs/protocol.md, as far as they show in what is started. */
 const lastingRules: readonly Rule[] = [
   function startsOnce({ facts, request }) {
@@ -93,6 +95,15 @@ const lastingRules: readonly Rule[] = [
       .filter((each) => !each.sparesDescendants);
     const isOver = inSlots.length > machine.slots;
     return isOver ? "its node runs more commands than it has slots (I31)" : undefined;
+  },
+
+  /** Each slot may still start the task that it had claimed before. */
+  function hasSpace({ machine, request }) {
+    const shortage = machine.noticedShortage();
+    if (shortage === undefined || request.sparesDescendants) return undefined;
+    const starts = (startsInShortage.get(shortage) ?? 0) + 1;
+    startsInShortage.set(shortage, starts);
+    return starts > machine.slots ? "its node is short of disk space (I61)" : undefined;
   },
 
   function hasNoTwin({ twins }) {

@@ -67,4 +67,14 @@ export const resourceBugs: Bugs = {
       },
     ],
   },
+  "starts-without-space": {
+    what: "a node that is short of disk space goes on claiming tasks (I61)",
+    changes: [
+      {
+        file: "src/engine/health/disk-gate.ts",
+        text: "workers.setShortOfSpace(isShort);",
+        fault: "",
+      },
+    ],
+  },
 };

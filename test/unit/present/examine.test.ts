@@ -59,7 +59,10 @@ const sound: Facts = {
 };
 
 it("says how much space unused uploads take, and when they go", () => {
-  const { text } = diskFinding("rabbit", disk, 0, { bytes: 2.6e9, keptForSeconds: 3_000 });
+  const { text } = diskFinding({ name: "rabbit", disk }, 0, {
+    bytes: 2.6e9,
+    keptForSeconds: 3_000,
+  });
   expect(text).toContain("unused uploads take 2.6 GB and are deleted within 51m");
 });
 

@@ -105,7 +105,11 @@ test("a filling disk, a failing channel and a stuck pool are problems, the worst
   expect(found).toMatchObject([
     { tone: "danger", path: ["pools", "db"], detail: expect.stringContaining("--force 9ab03c11") },
     { tone: "danger", title: "The channel ops has 1 undelivered message", detail: "status 503" },
-    { tone: "warning", path: ["nodes", "rabbit"], detail: "5.0 GB of 100 GB free" },
+    {
+      tone: "warning",
+      path: ["nodes", "rabbit"],
+      detail: "5.0 GB of 100 GB free; free up space on that disk",
+    },
   ]);
 });
 

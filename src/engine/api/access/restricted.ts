@@ -110,12 +110,14 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
     },
     async nodes() {
       // An ssh destination names an account, and a watched file names another type.
-      return (await api.nodes()).map(({ installation: _hidden, unapplied: _files, ...node }) => ({
-        ...node,
-        types: Object.fromEntries(
-          Object.entries(node.types).filter(([name]) => types.includes(name)),
-        ),
-      }));
+      return (await api.nodes()).map(
+        ({ installation: _hidden, unapplied: _files, diskWarning: _results, ...node }) => ({
+          ...node,
+          types: Object.fromEntries(
+            Object.entries(node.types).filter(([name]) => types.includes(name)),
+          ),
+        }),
+      );
     },
   };
 }

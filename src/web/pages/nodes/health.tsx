@@ -1,5 +1,5 @@
 import { bytesText } from "../../../core/bytes.ts";
-import { isDiskLow } from "../../../core/health/disk.ts";
+import { diskProblem } from "../../../core/health/disk.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
 import { findingText, needsAttention } from "../../../present/health/finding.ts";
@@ -123,7 +123,7 @@ export function Gauges(props: NodeProps) {
           <Meter
             label={`${bytesText(used)} of ${bytesText(disk.totalBytes)} used`}
             total={disk.totalBytes}
-            parts={[[isDiskLow(disk) ? "warning" : "neutral", used]]}
+            parts={[[diskProblem(props.node) ? "warning" : "neutral", used]]}
           />
         </dd>
       </div>

@@ -3,6 +3,7 @@ import { bytesText } from "../../../core/bytes.ts";
 import { fromResourcesView, resourcesText } from "../../../core/resources/resources.ts";
 import { shownVariables } from "../../../core/schedule/cron-wrapper.ts";
 import { shownLabels } from "../../../core/schedule/imported.ts";
+import { deletionText } from "../../../core/task/deletions.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { keptUntilText } from "../../../present/kept.ts";
 import { accountText } from "../../../present/owners.ts";
@@ -248,6 +249,7 @@ function About({ task }: Props) {
           ["Worker", task.workerId && task.workerId + (task.pid ? `, process ${task.pid}` : "")],
           ["Directory", task.attempt > 0 && codeOf(task.resultDir)],
           ["Files on", holders && (holders.join(", ") || "no node: they are gone")],
+          ["Deleted", task.deletions?.map(deletionText).join("; ")],
           ["Log", logLosses.join(" ")],
           ["Record kept on", task.voters.join(", ")],
           ["Checkpoint", checkpointOf(task)],

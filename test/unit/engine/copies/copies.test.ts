@@ -129,6 +129,8 @@ describe("with two copies", () => {
     const cluster = await startCopyCluster({ copies: 2, bytesMax: 10_000 });
     const id = await cluster.run("badger", [0]);
     await cluster.copies("rabbit", id, 2, "all");
+    // Each node keeps its newest result.
+    for (const name of names) await cluster.run(name, [0]);
     await cluster.copies("rabbit", id, 0);
     await cluster.pass(30_000);
     expect(await cluster.onDisk(id)).toEqual([]);

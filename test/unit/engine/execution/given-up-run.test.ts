@@ -46,6 +46,10 @@ describe("a task that was given up", () => {
   });
 
   it("makes no room for others while it runs", async () => {
+    world.clock.jump(1);
+    const newer = await world.submit({ type: "bulky" });
+    await world.reaches(newer.id, "RUNNING");
+    world.runner.end(newer.id);
     await world.clock.run(60_001);
     expect(world.files.has(id)).toBe(true);
     world.runner.end(id);

@@ -41,8 +41,6 @@ function wrap(ports: EnginePorts): EnginePorts {
   const { store, files } = ports;
   return {
     ...ports,
-    // On a disk that is low, the uploads of removed tasks would leave at once.
-    host: () => ({ ...ports.host(), disk: { freeBytes: 2 ** 40, totalBytes: 2 ** 40 } }),
     store: {
       ...store,
       write(operations) {

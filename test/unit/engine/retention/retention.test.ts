@@ -183,7 +183,7 @@ it("what is kept takes no more than it may, and the oldest of it goes first", as
   world = await world.restart({ retention: {} });
   disk = { freeBytes: 1_000, totalBytes: 4_000 };
   await pass(0);
-  expect((await control.archived({}, { limit: 10 })).map(({ id }) => id)).toEqual(ids.slice(2));
+  expect((await control.archived({}, { limit: 10 })).map(({ id }) => id)).toEqual(ids.slice(1));
 });
 
 it("nothing makes room on a disk whose size is not known", async () => {
@@ -246,7 +246,8 @@ it("one task that can't be kept holds up no other, and is told of once", async (
 it("files are packed once there is room for them, and for what else the node does", async () => {
   addType("kept", '[retention]\nsuccess = "1h"\nkeep = "archive"');
   const id = await ended("kept", 0, 60);
-  disk = { ...emptyDisk, freeBytes: 100 };
+  // It is 50 bytes from being short of space.
+  disk = { ...emptyDisk, freeBytes: 80_050 };
   await pass(2 * hourMs);
   expect(await isKnown(id)).toBe(true);
   expect(await world.engine.control.archived({}, { limit: 10 })).toEqual([]);
@@ -256,20 +257,39 @@ it("files are packed once there is room for them, and for what else the node doe
   expect(await world.engine.control.archived({}, { limit: 10 })).toMatchObject([{ id }]);
 });
 
-it("files of all types together take half of the disk at most", async () => {
-  const ids = [await ended("plain", 0, 60), await ended("brief", 0, 60)];
-  disk = { freeBytes: 150, totalBytes: 400 };
+it("no quota applies unless someone has set one", async () => {
+  addType("bulky", "");
+  const ids = [await ended("plain", 0, 600), await ended("brief", 0, 60)];
+  disk = { freeBytes: 340, totalBytes: 1_000 };
   await pass(0);
   expect(ids.map((id) => world.files.has(id))).toEqual([true, true]);
-  disk = { freeBytes: 80, totalBytes: 200 };
+});
+
+it("the node's quota deletes the oldest first, and never the newest", async () => {
+  world = await world.restart({ retention: { bytesMax: 100 } });
+  disk = { ...emptyDisk, freeBytes: 900_000 };
+  const ids = [
+    await ended("plain", 0, 10),
+    await ended("plain", 0, 80),
+    await ended("brief", 0, 30),
+  ];
   await pass(0);
-  expect(ids.map((id) => world.files.has(id))).toEqual([false, true]);
+  expect(ids.map((id) => world.files.has(id))).toEqual([false, false, true]);
+  ids.push(await ended("plain", 0, 500));
+  await pass(0);
+  expect(ids.map((id) => world.files.has(id))).toEqual([false, false, false, true]);
+  expect(await world.find(ids[0])).toMatchObject({
+    resultDir: "",
+    copies: [],
+    deletions: [{ node: "rabbit", what: "files", why: "quota" }],
+  });
 });
 
 it("no files are measured if the disk only seems full because of reserved blocks", async () => {
   addType("bulky", "");
+  world = await world.restart({ retention: { bytesMax: 200 } });
   await ended("plain", 0, 60);
-  disk = { freeBytes: 80, totalBytes: 400 };
+  disk = { freeBytes: 150, totalBytes: 400 };
   diskUsedBytes = 100;
   await pass(0);
   expect(measured).toBe(0);
@@ -288,6 +308,7 @@ it("on a full disk, deletes the files of expired tasks and of those over the quo
   const expired = await ended("brief", 0, 10);
   const kept = [await ended("plain", 0, 10), await ended("archived", 0, 10)];
   const tooLarge = await ended("bulky", 0, 200);
+  kept.push(await ended("bulky", 0, 10));
   const exited = (await world.submit({ type: "bulky" })).id as TaskId;
   const running = (await world.submit({ type: "bulky" })).id as TaskId;
   for (const id of [exited, running]) {
@@ -298,8 +319,8 @@ it("on a full disk, deletes the files of expired tasks and of those over the quo
   world.runner.end(exited, { exitCode: 1 });
   // The store's retries can coincide with a round, which then skips the quota.
   for (const ms of [2 * hourMs, 0]) await pass(ms);
-  expect(new Set(removals)).toEqual(new Set([expired, tooLarge, exited]));
-  expect(await world.files.ids()).toEqual(expect.arrayContaining([...kept, running]));
+  expect(new Set(removals)).toEqual(new Set([expired, tooLarge]));
+  expect(await world.files.ids()).toEqual(expect.arrayContaining([...kept, exited, running]));
 });
 
 it("says that a removal deleted only the files if the disk stays full", async () => {

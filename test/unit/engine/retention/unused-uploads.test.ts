@@ -26,7 +26,7 @@ async function start() {
     run,
     async remove(id: string) {
       await ask("rabbit", (control) => control.remove(id, false));
-      await cluster.pass(2_000);
+      await cluster.pass(5_000);
     },
     fillDisks() {
       for (const name of names) machines[name].setFreeBytes(2 ** 20);
@@ -37,7 +37,7 @@ async function start() {
   };
 }
 
-it("reports a removed task's uploads, and drops them once the disk is low", async () => {
+it("reports a removed task's uploads, and drops them once the disk is short", async () => {
   const cluster = await start();
   const [blob, live] = [await cluster.upload("12345"), await cluster.upload("live")];
   await cluster.run(live);
@@ -56,7 +56,8 @@ it("reports a removed task's uploads, and drops them once the disk is low", asyn
 
 it("keeps what a client was told is present, also if another task comes and goes", async () => {
   const cluster = await start();
-  cluster.fillDisks();
+  // The other nodes run the tasks.
+  cluster.machines.rabbit.setFreeBytes(2 ** 20);
   const blob = await cluster.upload("shared");
   const find = () => cluster.ask("rabbit", (control) => control.findUploads([blob.sha256]));
   const first = await cluster.run(blob);
