@@ -217,11 +217,11 @@ function driverMethods(
     summaryFor: (needs) =>
       groupsWithDriver(state.options.name, summaries(state), state.offers, needs),
     jobs() {
-      const busy = [...groups.values()].flatMap(({ driver, members, free }) =>
-        driver === undefined || members.size === free.size
-          ? []
-          : [[driver, members.size - free.size]],
-      );
+      const busy = [...groups.values()].flatMap(({ driver, members, free }) => {
+        if (driver === undefined || members.size === free.size) return [];
+        const count = [...members].filter(({ task }) => task !== undefined).length;
+        return count === 0 ? [] : [[driver, count]];
+      });
       return Object.fromEntries(busy) as Record<string, number>;
     },
   };

@@ -37,6 +37,21 @@ it("leaves waiting tasks to other nodes, and starts its own again when it has ro
   for (const { id } of [pinned, ...runs]) await cluster.reaches("otter", id, "SUCCESS");
 });
 
+it("gives up the room that it keeps", async () => {
+  const capacity = { amounts: { seats: 4 }, gpus: [] };
+  const { cluster, submit } = await startNotifying(["rabbit", "otter"], {
+    rabbit: { capacity },
+    otter: { capacity },
+  });
+  const small = { ...quiet, resources: { seats: 1 } };
+  await submit(0, { ...small, tags: ["rabbit"] }, 20_000);
+  await submit(0, { ...small, tags: ["otter"] }, 60_000);
+  const large = await submit(0, { ...quiet, resources: capacity.amounts });
+  await cluster.pass(5_000);
+  cluster.machines.rabbit.setFreeBytes(2 ** 20);
+  expect(await cluster.reaches("rabbit", large.id, "SUCCESS")).toMatchObject({ node: "otter" });
+});
+
 it("warns once before the disk is short, and once when it is, through any node", async () => {
   const { cluster, at, sent, submit, refusals } = await startNotifying(["rabbit", "otter"], {
     rabbit: { transfers: (files) => ({ ...files, usedBytes: async () => 60e9 }) },
