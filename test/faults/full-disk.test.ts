@@ -192,6 +192,17 @@ describe("a node whose disk is full", () => {
     expect(existsSync(join(node.dataDirectory, "results", old.id, "model"))).toBe(true);
   });
 
+  it("makes room for outputs that would not fit", async () => {
+    const { node } = await startOnSmallDisk(100);
+    onTestFinished(() => node.dispose());
+    const script = "mkdir -p v/lib; touch v/pyvenv.cfg; head -c 40M /dev/zero > v/lib/x";
+    const old = await node.submit(bashTask(script));
+    await node.reaches(old.id, "SUCCESS");
+    const { id } = await node.submit(bashTask("head -c 40M /dev/urandom > m", { outputs: ["m"] }));
+    expect(await node.reaches(id, "SUCCESS", "ERROR")).toMatchObject({ state: "SUCCESS" });
+    await eventually("the deletion is recorded", async () => (await node.task(old.id)).deletions);
+  });
+
   it("is not started, and says so", async () => {
     const { node, disk } = await startOnSmallDisk(16);
     onTestFinished(() => node.dispose());

@@ -15,6 +15,7 @@ import { hasNewestCheckpoint, mayHaveSaved } from "../execution/newest-checkpoin
 import type { Runs } from "../execution/runs.ts";
 import type { Prepared } from "../execution/start-hooks.ts";
 import type { Worker, Workers } from "../execution/workers.ts";
+import type { MakeRoom } from "../files/make-room.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -23,6 +24,7 @@ import type { GpuCap } from "./gpu-cap.ts";
 import type { Picker } from "./picker.ts";
 
 interface ClaimerDeps {
+  readonly makeRoom: MakeRoom;
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;

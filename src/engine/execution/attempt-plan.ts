@@ -30,6 +30,7 @@ import { everyNode } from "../files/fetch-blobs.ts";
 import { fetchSlice } from "../files/fetch-slice.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { isWorthSharing } from "../files/input-sharing.ts";
+import { makeRoomAfter, type MakeRoomDeps } from "../files/make-room.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { chargeFor } from "../hours/meter.ts";
 import type { Members } from "../membership/members.ts";
@@ -46,7 +47,7 @@ import { dropSavedFiles, lastRunHere } from "./spare-files.ts";
 import type { Prepared, StartHook, StartingAttempt } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
-export interface AttemptPlanDeps extends FetchTypeDeps, TaskCredentialDeps {
+export interface AttemptPlanDeps extends FetchTypeDeps, TaskCredentialDeps, MakeRoomDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -205,6 +206,8 @@ async function afterError(
   error: unknown,
 ): Promise<Prepared> {
   const obstacle = obstacleOf(error);
+  // For the next try. The attempt must not hold its slot meanwhile.
+  if (obstacle?.cause === "disk-full") void makeRoomAfter(deps, error);
   if (obstacle !== undefined) return { kind: "unprepared", ...obstacle };
   // A checkpoint's files go as soon as it is superseded.
   const lacksFile = error instanceof BlanketError && error.code === "FILE_UNKNOWN";

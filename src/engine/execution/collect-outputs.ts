@@ -23,11 +23,12 @@ import type { PackedOutputs, StoredBlob } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
+import { type MakeRoomDeps, withRoom } from "../files/make-room.ts";
 import { storeBlobsOn } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import { readShellFailure, readStart } from "./shell-failure.ts";
 
-export interface CollectDeps {
+export interface CollectDeps extends MakeRoomDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
@@ -120,7 +121,9 @@ async function pack(
 ): Promise<PackedOutputs> {
   const { id, decided } = run.record;
   const { uploadBytesMax } = deps.options;
-  const packed = await deps.ports.files.packOutputs(id, run.attempt, patterns, uploadBytesMax);
+  const packed = await withRoom(deps, () =>
+    deps.ports.files.packOutputs(id, run.attempt, patterns, uploadBytesMax),
+  );
   const absent = packed.kind === "unmatched" ? packed.patterns : [];
   const optional = absent.filter((pattern) => decided.spec.optionalOutputs?.includes(pattern));
   if (optional.length === 0) return packed;

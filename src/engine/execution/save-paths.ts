@@ -21,6 +21,7 @@ import { attemptKey } from "../../core/store/journal.ts";
 import type { PackedCheckpoint } from "../../ports/files.ts";
 import { errorMessage } from "../base/session.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { withRoom } from "../files/make-room.ts";
 import { storeOnVoters } from "../files/seed-voters.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import { type CollectDeps, isPeerExpected } from "./collect-outputs.ts";
@@ -94,12 +95,13 @@ async function save(
   const { ports, options } = deps;
   const { task, attempt } = ending;
   await vacate(deps, ending);
-  const packed = await ports.files.packCheckpoint(task.id, attempt, {
+  const wanted = {
     patterns: task.working.decided.spec.checkpointPaths ?? [],
     bytesMax: options.uploadBytesMax,
     only: ownUploads(task.working),
     beforeStore,
-  });
+  };
+  const packed = await withRoom(deps, () => ports.files.packCheckpoint(task.id, attempt, wanted));
   try {
     return await commitFiles(deps, ending, packed);
   } finally {

@@ -32,6 +32,7 @@ import {
 import type { Runs } from "../execution/runs.ts";
 import type { Workers } from "../execution/workers.ts";
 import { likelyHolders } from "../files/holders.ts";
+import type { MakeRoom } from "../files/make-room.ts";
 import { storeBlobsOn } from "../files/replicate-blobs.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import type { Health } from "../health/health.ts";
@@ -44,6 +45,7 @@ import type { TypeVersions } from "../replica/type-versions.ts";
 import { moveVoters } from "../replication/move-voters.ts";
 
 interface CreatorDeps {
+  readonly makeRoom: MakeRoom;
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;

@@ -16,9 +16,10 @@ import {
   fullVoter,
   type StoreCheckpointDeps,
 } from "../execution/store-checkpoint.ts";
+import { type MakeRoomDeps, withRoom } from "../files/make-room.ts";
 import type { LiveTask } from "../replica/replica.ts";
 
-export interface CheckpointFilesDeps extends StoreCheckpointDeps {
+export interface CheckpointFilesDeps extends StoreCheckpointDeps, MakeRoomDeps {
   readonly decisions: Decisions;
   readonly runs: Runs;
 }
@@ -53,20 +54,20 @@ export async function saveFiles<T>(
 }
 
 async function pack(
-  { ports, options, runs }: CheckpointFilesDeps,
+  deps: CheckpointFilesDeps,
   { id }: LiveTask,
   attempt: number,
   paths: readonly string[],
 ): Promise<StoredBlob> {
+  const { ports, options, runs } = deps;
   if (runs.ofTask(id).some(({ journal }) => journal.external !== undefined)) {
     const message = `${id} runs on an external worker, whose files the node cannot read; store them elsewhere, and save their location as text.`;
     throw new BlanketError("FIELD_INVALID", message, { field: "files" });
   }
-  const packed = await ports.files
-    .packOutputs(id, attempt, paths, options.uploadBytesMax)
-    .catch((error: unknown) => {
-      throw inCheckpointTerms(error, options.uploadBytesMax);
-    });
+  const write = () => ports.files.packOutputs(id, attempt, paths, options.uploadBytesMax);
+  const packed = await withRoom(deps, write).catch((error: unknown) => {
+    throw inCheckpointTerms(error, options.uploadBytesMax);
+  });
   if (packed.kind === "packed") return packed.blob;
   const [path] = packed.patterns;
   const message = `the task's directory has no file ${JSON.stringify(path)}, so the checkpoint was not saved; write it to ${ports.files.directoryOf(id)} first.`;
