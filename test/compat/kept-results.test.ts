@@ -67,9 +67,10 @@ describe("after 400 days", () => {
     const nodes = await startTestCluster([
       { name: "rabbit", args: ["--tags", "old"], program: programOf(release) },
       { name: "otter", program: programOf(current) },
+      { name: "badger", program: programOf(current) },
     ]);
     onTestFinished(() => Promise.all(nodes.map((node) => node.dispose())));
-    const [rabbit, otter] = nodes;
+    const [rabbit, otter, badger] = nodes;
     const old = await ran(rabbit, script(train));
     const model = await ran(otter, script(train, { tags: ["old"] }));
     const sweep = await ran(otter, script(train, { tags: ["old"], array: { range: "1-2" } }));
@@ -79,7 +80,7 @@ describe("after 400 days", () => {
     // Alone, the node of the release must find this one by itself.
     const second = await ran(rabbit, script(train, { tags: ["old"] }));
     for (const node of nodes) await expectNoRejectedData(node);
-    await otter.kill("SIGTERM");
+    for (const node of [otter, badger]) await node.kill("SIGTERM");
     set("+900d");
     await untilDeleted(rabbit, second);
     expect(await getText(rabbit, `/results/${model}/model.bin`)).toBe("weights\n");

@@ -29,13 +29,14 @@ Object.assign(limits, {
   deliveriesKeptMax: 4,
   eventsMax: 100,
   hoursDaysKept: 1,
+  lastRunsKept: 1,
   membersMax: 4,
   opsRemembered: 4,
   ownerTurnsMax: 4,
   recentRecordsMax: 20,
   ownUploadsMax: 2,
   skippedEntriesMax: 2,
-  stayingTasksMax: 3,
+  stayingTasksMax: 2,
   summaryBlockTasks: 10,
 });
 if (flags.leak) {
