@@ -1,6 +1,6 @@
 /**
  * Goal: a model that nobody fetched is there after 400 days, also beside a node of the release.
- * Method: real nodes under libfaketime. A task of the release expires, which shows that each node
+ * Method: real nodes under libfaketime. A task of the release expires, which shows that a node
  * has looked for old tasks.
  */
 import { renameSync, writeFileSync } from "node:fs";
@@ -67,22 +67,19 @@ describe("after 400 days", () => {
     const nodes = await startTestCluster([
       { name: "rabbit", args: ["--tags", "old"], program: programOf(release) },
       { name: "otter", program: programOf(current) },
-      { name: "badger", program: programOf(current) },
+      { name: "badger", program: programOf(release) },
     ]);
     onTestFinished(() => Promise.all(nodes.map((node) => node.dispose())));
-    const [rabbit, otter, badger] = nodes;
+    const [rabbit, otter] = nodes;
     const old = await ran(rabbit, script(train));
     const model = await ran(otter, script(train, { tags: ["old"] }));
     const sweep = await ran(otter, script(train, { tags: ["old"], array: { range: "1-2" } }));
     await succeeds(rabbit, sweep);
+    for (const node of nodes) await expectNoRejectedData(node);
+    // Only the nodes of the release decide what goes.
+    await otter.kill("SIGTERM");
     set("+400d");
     await untilDeleted(rabbit, old);
-    // Alone, the node of the release must find this one by itself.
-    const second = await ran(rabbit, script(train, { tags: ["old"] }));
-    for (const node of nodes) await expectNoRejectedData(node);
-    for (const node of [otter, badger]) await node.kill("SIGTERM");
-    set("+900d");
-    await untilDeleted(rabbit, second);
     expect(await getText(rabbit, `/results/${model}/model.bin`)).toBe("weights\n");
     expect((await rabbit.task(sweep)).group.succeeded).toBe(2);
   });

@@ -41,7 +41,7 @@ Object.assign(limits, {
 });
 if (flags.leak) {
   plant("/retention/collect.ts", "key: id }, ...registers]", "key: id }]");
-  plant("/groups/packs/start-hook.ts", "() => sources.delete(key)", "() => {}");
+  plant("/groups/packs/source.ts", "() => sources.delete(key)", "() => {}");
 }
 
 // Imported last, so that the engine loads with the changes above.
