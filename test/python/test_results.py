@@ -100,6 +100,14 @@ def test_ctrl_c_leaves_detached_calls(line, tmp_path):
     assert (task["finishedAt"], task["actions"]) == (None, [])
 
 
+@pytest.mark.parametrize(("detach", "rule"), [(False, "period"), (True, "removal")])
+def test_only_a_detached_call_stays(detach, rule, tmp_path):
+    with Executor(detach=detach, name=tmp_path.name) as pool:
+        pool.submit(abs, -1).result()
+    [task] = tasks(name=tmp_path.name)
+    assert task["kept"]["rule"] == rule
+
+
 def test_a_detached_executor_raises_at_once_what_nobody_may_look_for():
     with Executor(detach=True, priority="high") as pool:
         with pytest.raises(BlanketError, match="priority"):
