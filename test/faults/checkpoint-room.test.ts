@@ -126,6 +126,15 @@ describe("on a small disk", () => {
     await eventually("it is a rename", () => !existsSync(pathOf(`${id}@2`, "ckpt/model")));
   });
 
+  it("the checkpoint of a removed task makes room for another", async () => {
+    const { node, cli, run } = await start();
+    for (let round = 0; round < 2; round += 1) {
+      const { id } = await run(`${write(2.5, "model")}; exit 1`, { checkpointPaths: ["model"] });
+      expect((await node.reaches(id, "ERROR")).checkpointBytes).toBeGreaterThan(0);
+      await cli.output("rm", id);
+    }
+  });
+
   it("an attempt without room says so, and lets others run", async () => {
     const { node, cli, run, disk } = await start();
     const script = `[ -e model ] && exit 0; ${write(2, "model")}; exit 1`;

@@ -90,8 +90,11 @@ async function follow(
   settled: readonly string[],
 ): Promise<void> {
   if (record.removed) {
-    for (const { sha256 } of keptCheckpointFiles(record.checkpoint))
+    for (const { sha256 } of keptCheckpointFiles(record.checkpoint)) {
       await deps.ports.files.releaseBlob(sha256);
+      // A node that is short of space need not wait.
+      deps.ports.files.settleBlob(sha256);
+    }
     return;
   }
   if (record.decided.spec.member?.gang) await followGang(deps, record, before);
