@@ -12,7 +12,7 @@ import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { outputsOf, referencedFiles } from "../../core/output/referenced-files.ts";
 import { describeRecord } from "../../core/peer/record-size.ts";
-import { endedAttemptsOf } from "../../core/record/holder.ts";
+import { endedAttemptsOf, holdersOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { inputsDirectory } from "../../core/spec/group-files.ts";
@@ -34,6 +34,7 @@ export interface BackupFiles {
 type Absence = { readonly kind: "left-out" } & LeftOut;
 
 const tasksNamedMax = 10;
+const deleted = omitted("they were deleted");
 
 export function createBackupFiles(deps: ResultFilesDeps): BackupFiles {
   const seen = { done: new Set<string>(), saved: new Set<string>(), backups: new Set<string>() };
@@ -56,12 +57,14 @@ export function createBackupFiles(deps: ResultFilesDeps): BackupFiles {
       for (const attempt of endedAttemptsOf(record)) {
         try {
           const bytes = await createResultFiles(deps).pack(id, attempt, part);
-          if (bytes === undefined) note(id, omitted("they were deleted"));
+          if (bytes === undefined) note(id, deleted);
           else yield { kind: "results", id, attempt, bytes, ...(namesInputs && { namesInputs }) };
         } catch (error) {
           if (!(error instanceof BlanketError)) throw error;
           if (error.code === "TASK_UNKNOWN") return;
-          note(id, absenceOf(deps, error));
+          // The record knows of a deletion even while the node is away.
+          const isDeleted = holdersOf(record, attempt).length === 0;
+          note(id, isDeleted ? deleted : absenceOf(deps, error));
         }
       }
     },
