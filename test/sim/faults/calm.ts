@@ -1,5 +1,6 @@
 import type { TaskId } from "../../../src/core/ids.ts";
 import { canFind, keySpace } from "../cluster.ts";
+import { hostStatus } from "../host/host-status.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
 import { upgrade } from "./old-release.ts";
@@ -27,6 +28,7 @@ export function calm(world: World): void {
     const disk = machine.disk();
     disk.fault = undefined;
     disk.slowness = 1;
+    machine.setFreeBytes(hostStatus.disk.freeBytes);
     const keeper = machine.keeper();
     keeper.isRefusing = false;
     keeper.hurry((id) => isStopping(machines, id) || isMarked(machine, id));

@@ -113,8 +113,9 @@ async function isSettled(world: World, users: Users, isOver: () => boolean): Pro
   );
 }
 
-function takesWork({ state, syncing, cordoned, keeperProblem }: NodeView): boolean {
-  return state === "alive" && !syncing && !cordoned && keeperProblem === undefined;
+function takesWork({ state, syncing, cordoned, keeperProblem, isShortOfSpace }: NodeView): boolean {
+  const isBlocked = syncing || cordoned || keeperProblem !== undefined || isShortOfSpace;
+  return state === "alive" && !isBlocked;
 }
 
 function countStarted({ judge }: World, ids: readonly string[]): number {
