@@ -79,7 +79,7 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
   lifecycle.add(createLogLimits(running));
 
   const replication = {
-    ...retention,
+    ...space,
     expiredKeys,
     merger: createMerger({ ...retention, expiredKeys }),
   };

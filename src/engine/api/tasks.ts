@@ -51,7 +51,7 @@ import {
 import { isUnattendedTask } from "../replica/root-task.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import { type ManualRunDeps, retryInTurn } from "../schedules/manual-run.ts";
-import { gatherSizes } from "../stats/sizes.ts";
+import { gatherSizes, type SizesDeps } from "../stats/sizes.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { retriedUnderTimeoutMax } from "../submission/timeout-max.ts";
@@ -74,6 +74,7 @@ interface TaskApiDeps
     AnswerDeps,
     NewestTaskDeps,
     SealSecretsDeps,
+    SizesDeps,
     ExplainDeps {
   readonly cascade: Cascade;
   readonly health: Health;

@@ -6,10 +6,12 @@ import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
+import type { LocalResults } from "../retention/local-results.ts";
 
 export interface LocalSizesDeps {
   readonly ports: EnginePorts;
   readonly replica: Replica;
+  readonly localResults: LocalResults;
 }
 
 export interface SizesDeps extends LocalSizesDeps {
@@ -17,7 +19,8 @@ export interface SizesDeps extends LocalSizesDeps {
   readonly members: Members;
 }
 
-const tasksPerRequest = 1_000;
+/** Their ids must fit into one frame. */
+const tasksPerRequest = 2_000;
 /** Long, because a single task may have a million files. */
 const timeoutMs = 60_000;
 
@@ -57,13 +60,18 @@ async function sizesOn(
 
 /** For each task: its directories and those of its members, and the blobs that only they use. */
 export async function localSizes(
-  { ports: { files }, replica: { rows } }: LocalSizesDeps,
+  { ports: { files }, replica: { rows }, localResults }: LocalSizesDeps,
   ids: readonly TaskId[],
 ): Promise<readonly number[]> {
   const withMembers = (row: Row): readonly Row[] => [
     row,
     ...[...rows.membersOf(row.id)].flatMap(withMembers),
   ];
+  const ended = new Set((await localResults.list()).map(({ id }) => id));
+  async function directoryBytes({ id, finishedAt }: Row): Promise<number> {
+    if (ended.has(id)) return localResults.bytesOf(id);
+    return finishedAt === 0 ? files.usedBytes(id, true) : 0;
+  }
   const sizes: number[] = [];
   for (const id of ids) {
     const row = rows.get(id);
@@ -72,7 +80,7 @@ export async function localSizes(
     let bytes = 0;
     for (const [blob, { length }] of Map.groupBy(references, String))
       if (length === rows.referencesTo(blob)) bytes += files.heldBytes(blob);
-    for (const task of family.map((each) => each.id)) bytes += await files.usedBytes(task);
+    for (const task of family) bytes += await directoryBytes(task);
     sizes.push(bytes);
   }
   return sizes;
