@@ -1,6 +1,7 @@
 // Finds the successful members of a step whose files in their `cwd` have changed since they ran.
 
 import { runsAs } from "../../../core/access/person.ts";
+import { sameDirectoryFeature, supports } from "../../../core/features.ts";
 import { type Observed, staleFiles } from "../../../core/group/named-files.ts";
 import type { SourcesQuery } from "../../../core/group/source-files.ts";
 import type { InputChange } from "../../../core/group/view.ts";
@@ -123,7 +124,9 @@ function createDirectoryReader({ ports, options, members }: InputsDeps) {
 
   async function read(node: NodeId, directory: string, request: NodeRequest, readHere: ReadHere) {
     if (node === options.nodeId) return readHere();
-    if (members.isAlive(node) && !silent.has(node)) {
+    const { features } = members.find(node)?.member ?? {};
+    const canAnswer = supports({ requires: [sameDirectoryFeature] }, features);
+    if (canAnswer && members.isAlive(node) && !silent.has(node)) {
       const response = await members.rpc.call(node, request, answerMsMax);
       if (response?.kind === request.kind) return response;
       silent.add(node);
