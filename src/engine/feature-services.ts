@@ -68,7 +68,7 @@ function createGroupServices(cluster: ClusterServices) {
 function createNamedServices(cluster: ReturnType<typeof createGroupServices>) {
   const { lifecycle, named, session, announce, picker } = cluster;
   const services = { ...cluster, namedRecords: createNamedRecords(cluster) };
-  cluster.collector.beforeDeleting((records) => noteUnfinished(services, records));
+  cluster.collector.beforeDeleting((record) => noteUnfinished(services, record));
   lifecycle.add(createNamedTakeover(cluster));
   lifecycle.add(createFileReader(cluster));
   lifecycle.add(createIncludeFetcher(cluster));

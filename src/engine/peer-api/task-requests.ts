@@ -139,7 +139,7 @@ async function handleTaskRequest(
       return { kind: "stored", ...(await deps.merger.mergeWithoutWaiting(request.records)) };
     case "fetch": {
       // Skip expired tasks that could not be archived: peers do not need them, and they pile up.
-      const ids = request.ids.filter((id) => !deps.collector.isArchiveRetryPending(id));
+      const ids = request.ids.filter((id) => !deps.collector.isPostponed(id));
       return { kind: "records", records: await readFrame(deps, ids) };
     }
     case "draft":

@@ -337,7 +337,7 @@ async function exchange(
   // Do not push to a joining node. It pulls from one peer, to avoid a copy from each.
   const isPeerSyncing = deps.members.find(peer)?.member.syncing === true;
   const toSend = isPeerSyncing ? [] : [...missingThere, ...different];
-  const ids = toSend.filter((id) => !deps.collector.isArchiveRetryPending(id));
+  const ids = toSend.filter((id) => !deps.collector.isPostponed(id));
   const outgoing = await readRecords(deps, ids);
   const stored = await storeRecords(rpc, peer, outgoing, timeoutMs(state));
   deleteGone(state, outgoing, stored.gone);

@@ -91,8 +91,7 @@ async function deleteExpired(deps: CleanerDeps): Promise<void> {
       !mayLackParent(deps, id);
     // An attempt that was given up may still be running here, and needs its files.
     const running = new Set(deps.runs.all().map(({ id }) => id));
-    const canDelete = (id: TaskId): boolean =>
-      !running.has(id) && !deps.collector.isArchiveRetryPending(id);
+    const canDelete = (id: TaskId): boolean => !running.has(id) && !deps.collector.isPostponed(id);
     const ids = pastRetention(replica, now, (id) => isExpired(id) && canDelete(id));
     if (ids.length === 0) break;
     await deps.collector.collect(ids, isExpired);

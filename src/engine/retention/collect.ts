@@ -32,7 +32,7 @@ interface CollectorDeps extends SubmittedFileDeps {
   readonly presenter: TaskPresenter;
 }
 
-const archiveRetryMs = 10 * 60_000;
+const retryMs = 10 * 60_000;
 const batchMembers = 200;
 
 /**
@@ -53,22 +53,22 @@ export interface Collector {
     shouldDelete: IsStillSelected,
     isBlocking?: (record: TaskRecord) => boolean,
   ): Promise<void>;
-  /** Whether archiving failed recently. An immediate retry would be slow and would fail again. */
-  isArchiveRetryPending(id: TaskId): boolean;
+  /** Whether archiving or a hook failed recently. An immediate retry would be slow and would fail again. */
+  isPostponed(id: TaskId): boolean;
   /** Per-task lock held during deletion, because the same idempotency key can recreate this id. */
   withDeletionLock<T>(id: TaskId, work: () => Promise<T>): Promise<T>;
   isDeleting(id: TaskId): boolean;
-  /** Adds work that precedes each deletion. If it throws, the records stay. */
+  /** Adds work that precedes the deletion of a record. If it throws, that record stays. */
   beforeDeleting(hook: DeletionHook): void;
 }
 
-type DeletionHook = (records: readonly TaskRecord[]) => Promise<void>;
+type DeletionHook = (record: TaskRecord) => Promise<void>;
 
 interface State {
   readonly deps: CollectorDeps;
   readonly deletionLocks: KeyedQueue<TaskId>;
-  /** When to retry tasks that could not be archived, in monotonic milliseconds. */
-  readonly archiveRetryAt: Map<TaskId, number>;
+  /** When to retry tasks that could not be deleted, in monotonic milliseconds. */
+  readonly retryAt: Map<TaskId, number>;
   readonly hooks: DeletionHook[];
 }
 
@@ -76,13 +76,12 @@ export function createCollector(deps: CollectorDeps): Collector {
   const state: State = {
     deps,
     deletionLocks: createKeyedQueue(),
-    archiveRetryAt: new Map(),
+    retryAt: new Map(),
     hooks: [],
   };
   return {
     collect: (ids, shouldDelete, isBlocking) => collect(state, ids, shouldDelete, isBlocking),
-    isArchiveRetryPending: (id) =>
-      (state.archiveRetryAt.get(id) ?? 0) > deps.ports.clock.monotonic(),
+    isPostponed: (id) => (state.retryAt.get(id) ?? 0) > deps.ports.clock.monotonic(),
     withDeletionLock: state.deletionLocks.run,
     isDeleting: state.deletionLocks.isBusy,
     beforeDeleting: (hook) => void state.hooks.push(hook),
@@ -153,7 +152,7 @@ function stayingCleanups({ replica }: CollectorDeps, task: TaskRecord): readonly
 
 /** Returns false if archiving failed. */
 async function tryArchive(
-  { deps, archiveRetryAt }: State,
+  { deps, retryAt }: State,
   id: TaskId,
   shouldDelete: IsStillSelected,
 ): Promise<boolean> {
@@ -163,10 +162,23 @@ async function tryArchive(
     if (record !== undefined && shouldDelete(id, record)) await archiveTask(deps, record);
     return true;
   } catch (error) {
-    if (!archiveRetryAt.has(id)) {
+    if (!retryAt.has(id)) {
       ports.log.warn("failed to archive a task", { task: id, reason: errorMessage(error) });
     }
-    archiveRetryAt.set(id, ports.clock.monotonic() + archiveRetryMs);
+    retryAt.set(id, ports.clock.monotonic() + retryMs);
+    return false;
+  }
+}
+
+/** Returns false if one failed. */
+async function runHooks({ deps, retryAt, hooks }: State, record: TaskRecord): Promise<boolean> {
+  const { log, clock } = deps.ports;
+  try {
+    for (const hook of hooks) await hook(record);
+    return true;
+  } catch (error) {
+    log.info("put off the deletion of a task", { task: record.id, reason: errorMessage(error) });
+    retryAt.set(record.id, clock.monotonic() + retryMs);
     return false;
   }
 }
@@ -176,18 +188,24 @@ async function tryArchive(
  * files first: once the record is gone, its key may create a task that uses the same directory.
  */
 async function removeAll(
-  { deps, archiveRetryAt, hooks }: State,
+  state: State,
   chosen: readonly TaskId[],
   shouldDelete: IsStillSelected,
 ): Promise<void> {
+  const { deps, retryAt } = state;
   const { ports, replica, trie, votes } = deps;
   const found = await ports.store.getMany("task", chosen);
+  const held = new Set<TaskId>();
+  for (const record of found) {
+    if (record && shouldDelete(record.id, record) && !(await runHooks(state, record)))
+      held.add(record.id);
+  }
   const toDelete = chosen
     .map((id, index) => ({ id, record: found[index] }))
+    .filter(({ id }) => !held.has(id))
     .filter(({ id, record }) => shouldDelete(id, record) && !deps.cleanupIndex.owed.has(id));
   if (toDelete.length === 0) return;
   const records = toDelete.flatMap(({ record }) => record ?? []);
-  for (const hook of hooks) await hook(records);
   for (const { id } of records) await removeFiles(deps, id);
   const tombstones = new Map(records.map(deps.gone.add).map((write) => [write.key, write]));
   // A vote that overtakes the first write of a record stores a draft beside it.
@@ -202,7 +220,7 @@ async function removeAll(
     deps.noticeIndex.forget(id);
     trie.remove(id);
     votes.forget(id);
-    archiveRetryAt.delete(id);
+    retryAt.delete(id);
   }
 }
 

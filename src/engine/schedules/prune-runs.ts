@@ -68,7 +68,7 @@ function canDelete(deps: RunPrunerDeps, id: TaskId): boolean {
   const { ports, replica, collector, noticeIndex } = deps;
   if (noticeIndex.isNeeded(id)) return false;
   const isOld = (replica.rows.get(id)?.finishedAt ?? 0) + keepMsMin < ports.clock.now();
-  return isOld && isUnused(deps, id) && !collector.isArchiveRetryPending(id);
+  return isOld && isUnused(deps, id) && !collector.isPostponed(id);
 }
 
 /** A group may have been retried since it was chosen. */

@@ -124,6 +124,21 @@ test("a node that joins later also ignores what a deleted step has left", async 
   expect(runs.length).toBe(2);
 });
 
+test("a half-written path that cannot be noted holds up no other deletion", async () => {
+  const cluster = await startGroupCluster(["rabbit", "otter", "badger"]);
+  const { machines, script, workflow, ended, at, pass } = cluster;
+  script.make = { exits: [1] };
+  const retention = 'retention = { success = "1h", error = "1h" }';
+  await ended(await workflow(`${retention}\nsteps.make = { command = "make", creates = "/x" }`));
+  await ended(await workflow(`${retention}\nsteps.other.command = "other"`));
+  machines.otter.killDaemon();
+  machines.badger.killDaemon();
+  await pass(2 * 3_600_000);
+  const page = { limit: 10, offset: 0, newestFirst: false };
+  const left = await at((control) => control.list({ members: true }, page));
+  expect(left.flatMap(({ step }) => step ?? [])).toEqual(["make"]);
+});
+
 test("a sensor ends at the run's timeout, whatever the run's retries", async () => {
   const { script, workflow, ended, runs } = await startGroupCluster(alone);
   script.probe = { exits: [1] };
