@@ -113,10 +113,7 @@ describe.each(releases)("$version", (release) => {
   test("every field of every task is unchanged", () => {
     const states = before.tasks.map(({ state }) => state).toSorted();
     expect(states.join(" ")).toBe("ERROR PAUSED SCHEDULED STOPPED SUCCESS SUCCESS WAITING");
-    // A task that has not run shows the digest of the current type file, which ships with the node.
-    const expected = before.tasks.map((task) =>
-      sameTask(task.attempt === 0 ? { ...task, typeDigest: expect.any(String) } : task),
-    );
+    const expected = before.tasks.map((task) => sameTask(task));
     expect(after.tasks).toMatchObject(expected);
   });
 

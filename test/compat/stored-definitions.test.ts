@@ -53,10 +53,7 @@ test.each(makers)("the data directory of $version opens whole", async (maker) =>
   const node = await old.restart(undefined, [current.launcher]);
   onTestFinished(() => node.dispose());
   expect(await read(node)).toMatchObject(before);
-  // A task that has not run shows the digest of the current type file, which ships with the node.
-  const expected = tasks.map((task) =>
-    sameTask(task.attempt === 0 ? { ...task, typeDigest: expect.any(String) } : task),
-  );
+  const expected = tasks.map((task) => sameTask(task));
   expect(await listAll(node)).toMatchObject(expected);
 
   await runSchedule(node);
@@ -94,8 +91,7 @@ async function expectImport(from: Build, to: Build): Promise<void> {
     const resultDir = task.resultDir.replace(source.dataDirectory, target.dataDirectory);
     const [oldView, newView] = oldFirst({ ...task, resultDir }, await target.task(task.id));
     // An import loses the names of a group's voters, and lists a copy although it has no files.
-    // A group shows the digest of the node's own type file, which differs between releases.
-    const { copies: _copies, voters: _voters, typeDigest: _digest, ...ofGroup } = oldView;
+    const { copies: _copies, voters: _voters, ...ofGroup } = oldView;
     expect(newView).toMatchObject(sameTask(task.group ? (ofGroup as TaskView) : oldView));
   }
   expect(await target.task("unfinished")).toMatchObject({ state: "PAUSED" });

@@ -105,8 +105,13 @@ export function sameTask(task: TaskView): object {
     expect.toSatisfy(
       (now) => (statedReason({ reason: now }) === null) === (statedReason({ reason }) === null),
     );
+  // A task that has run no command shows the type file that ships with the node. Up to 0.5.0, a
+  // type without a timeout has an hour.
+  const showsType = task.attempt === 0 || Boolean(task.group);
   return {
     ...task,
+    ...(showsType && { typeDigest: expect.any(String) }),
+    ...(showsType && task.timeout === 3_600 && { timeout: expect.toBeOneOf([0, 3_600]) }),
     reason: anyWording(task),
     attempts: task.attempts.map((attempt) => ({ ...attempt, reason: anyWording(attempt) })),
   };
