@@ -51,6 +51,8 @@ const flaws = [
   "old-release-admitted",
   "all-keep-room",
   "no-room-kept",
+  "no-pause-after-full-disk",
+  "dropped-before-saved",
   "any-copy-will-do",
 ];
 
