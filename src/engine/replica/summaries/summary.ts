@@ -11,7 +11,7 @@ import { finishedAt } from "../../../core/task/leaves-at.ts";
 import { type RowFacts, rowFactsOf } from "../rows/row.ts";
 
 /** Raise it when a summary's contents or their meaning change. Nodes then rebuild theirs. */
-export const summaryFormat = 5;
+export const summaryFormat = 6;
 
 /** All that a start takes from the record of an ordinary ended task. */
 export interface Summary {
