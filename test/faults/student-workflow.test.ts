@@ -152,7 +152,7 @@ test("her hours outlast her tasks and their node", async () => {
   expect(gpuHours * 3_600).toBeGreaterThan(3);
   expect(cpuHours).toBeGreaterThanOrEqual(gpuHours);
 
-  await ada.output("blanket rm all --mine -y");
+  await ada.output("blanket rm all --mine -yq");
   await admin.output(`set -e; blanket drain otter --evacuate
     blanket uninstall otter --purge -y; blanket rm node otter -y; systemctl restart blanket`);
   await untilReady([rabbit]);

@@ -105,7 +105,7 @@ async function taskRemoval(
     verb: "Remove",
     filter: readAllFilter(words, flags),
     yes: flags.yes === true,
-    freesSpace: true,
+    freesSpace: flags.quiet !== true,
   };
   return {
     batches: await resolveBatches(client, words, all),

@@ -53,7 +53,7 @@ export interface Collector {
     shouldDelete: IsStillSelected,
     isBlocking?: (record: TaskRecord) => boolean,
   ): Promise<void>;
-  /** Whether archiving or a hook failed recently. An immediate retry would be slow and would fail again. */
+  /** Whether archiving or a hook failed recently. An immediate retry would fail again. */
   isPostponed(id: TaskId): boolean;
   /** Per-task lock held during deletion, because the same idempotency key can recreate this id. */
   withDeletionLock<T>(id: TaskId, work: () => Promise<T>): Promise<T>;

@@ -180,7 +180,7 @@ describe("changes", () => {
     const last = await cli.submitted("sleep_task", "--in", "1h");
     expect(await cli.output("rm", "last")).toBe(`${short(last)} removed\n`);
     expect(await cli.blanket("rm", "all")).toMatchObject({ code: 2 });
-    await cli.output("rm", "all", "-t", "echo_task", "-y");
+    await cli.output("rm", "all", "-t", "echo_task", "-yq");
     expect(await cli.output("ps", "-aq", "-t", "echo_task")).toBe("");
   });
 

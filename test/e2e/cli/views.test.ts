@@ -79,7 +79,7 @@ describe("ps, ls and show", () => {
     const ended = await cli.blanket("show", ambiguous);
     expect(ended.code).toBe(2);
     expect(ended.err).toContain("give more digits");
-    await cli.output("rm", "all", "-t", "sleep_task", "-y");
+    await cli.output("rm", "all", "-t", "sleep_task", "-yq");
   });
 
   test("a failure keeps its code when nobody reads the message", async () => {

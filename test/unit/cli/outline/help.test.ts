@@ -60,8 +60,8 @@ USAGE
   blanket get ID [DIR]
 
 ARGUMENTS
-  ID     Task id, or a unique prefix, name or key. \`last\` is your newest task,
-         and a schedule's name is its newest run.
+  ID     Task id, or a unique prefix, name or key. A name means your newest task
+         with that name, or a schedule's newest run. \`last\` is your newest task.
   [DIR]  A new or empty directory, a FILE.tar.gz, or - to write a tarball to
          stdout. Default: a directory named after the short task id.
 
