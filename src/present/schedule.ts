@@ -18,6 +18,13 @@ export function keptText(schedule: ScheduleView): string {
     return `up to ${runs} until their retention ends; always the last run and the last failure`;
   const failures = counted(limits.failedRunsKept, "failure");
   const last = counted(limits.lastRunsKept, schedule.nodes === null ? "run" : "tick");
+  const { keptForever } = schedule;
+  if (keptForever === "all") return "all runs";
+  if (keptForever === "success")
+    return `all successful runs, and up to ${failures} until their retention ends`;
+  const successes = counted(schedule.keepRuns, "successful run");
+  if (keptForever === "error")
+    return `all runs that did not succeed, and up to ${successes} until their retention ends`;
   return `up to ${runs} plus ${failures}; the last ${last} outlive the default retention`;
 }
 

@@ -89,6 +89,8 @@ export interface ScheduleStatus {
   readonly alerts: AlertsView | null;
   /** This node could not read its file, so `alerts` may lack the rule that the file has. */
   readonly isFileUnread?: true;
+  /** The runs whose retention is `"forever"`. The default limits do not count them. */
+  readonly keptForever?: "all" | "success" | "error";
   /** The messages about missed ticks: each channel's latest, and those still to be sent. */
   readonly notifications: TaskView["notifications"];
   readonly voters: readonly string[];

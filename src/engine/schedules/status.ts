@@ -9,6 +9,7 @@ import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import type { Trouble } from "../../core/schedule/trouble.ts";
 import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
 import { needsOf } from "../../core/spec/needs.ts";
+import { foreverMs } from "../../core/spec/retention.ts";
 import {
   atBoot,
   hasTicks,
@@ -24,6 +25,7 @@ import type { StartGate } from "../query/start-gate.ts";
 import { isFailedRun } from "../replica/kept-runs.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
+import { retentionOf } from "../submission/submission-spec.ts";
 import { alertsOf } from "./alerts.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
@@ -77,9 +79,20 @@ export function scheduleStatus(
     lastSuccessAt: lastSuccessAt === 0 ? null : rfc3339(lastSuccessAt),
     alerts: alertsOf(deps, schedule),
     ...fileUnreadField(ports, schedule.definition.task),
+    ...keptForeverField(deps, schedule.definition),
     notifications: record === undefined ? [] : showNotifications(deps, record),
     voters: voters.map(members.nameOf),
   };
+}
+
+function keptForeverField(
+  { ports, options }: ScheduleStatusDeps,
+  { task }: ScheduleDefinition,
+): Pick<ScheduleStatus, "keptForever"> {
+  const ofType = entryOfTask(ports, task)?.type?.retention ?? {};
+  const { successMs, errorMs } = retentionOf(options.retention, ofType).retention ?? {};
+  if (successMs === foreverMs) return { keptForever: errorMs === foreverMs ? "all" : "success" };
+  return errorMs === foreverMs ? { keptForever: "error" } : {};
 }
 
 function stateOf(

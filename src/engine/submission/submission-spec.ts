@@ -140,7 +140,7 @@ export function assertSpecSize(spec: TaskSpec): void {
 }
 
 /** The type's retention settings override the node's. The field is omitted if both are empty. */
-function retentionOf(node: RetentionRule, type: RetentionRule): Pick<TaskSpec, "retention"> {
+export function retentionOf(node: RetentionRule, type: RetentionRule): Pick<TaskSpec, "retention"> {
   const { bytesMax: _bytesMax, ...retention } = { ...node, ...type };
   return Object.keys(retention).length === 0 ? {} : { retention };
 }

@@ -273,6 +273,12 @@ export const Schedule = Type.Object(
     skipped: Type.Array(SkippedTicks, {
       description: "The latest ticks that did not run, newest first.",
     }),
+    keptForever: Type.Optional(
+      Type.Enum(["all", "success", "error"], {
+        description:
+          'The runs whose retention is `"forever"`. Only a chosen `keepRuns` deletes them.',
+      }),
+    ),
     isFileUnread: Type.Optional(
       Type.Literal(true, {
         description:
