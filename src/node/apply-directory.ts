@@ -28,12 +28,16 @@ import { createPeriodic } from "../engine/base/lifecycle.ts";
 import { errorMessage } from "../engine/base/session.ts";
 import type { Clock } from "../ports/clock.ts";
 import type { Control } from "../ports/control/control.ts";
+import type { WatchedFile } from "../ports/control/task-types.ts";
 import type { Files } from "../ports/files.ts";
 import type { Log } from "../ports/log.ts";
 import { sha256 } from "./sha256.ts";
 
 interface ApplyDeps {
-  readonly control: Pick<Control, "applyType" | "setFileGone" | "definitions" | "status">;
+  readonly control: Pick<
+    Control,
+    "applyType" | "setFileGone" | "stopServersOf" | "definitions" | "status"
+  >;
   readonly files: Pick<Files, "storeBlob">;
   readonly clock: Clock;
   readonly log: Log;
@@ -61,12 +65,16 @@ interface State extends ApplyDeps {
   readonly applied: Map<string, string>;
   /** By path. */
   readonly seen: Map<string, Seen>;
-  /** The applied types whose files were missing at the last check. */
-  readonly absent: Set<string>;
+  /** At how many checks in a row the file of an applied type was missing. */
+  readonly absent: Map<string, number>;
 }
 
 const goneMark = "gone:";
 const checkMs = 1_000;
+/** An editor may save by renaming, so a file must be missing at two checks. */
+const checksToPause = 2;
+/** A server waits longer for its file, unless a new file could start it a second time. */
+const checksToStop = 60;
 /** A retry reads all included files again. */
 const retryMs = 5_000;
 
@@ -86,7 +94,7 @@ export async function startApplying(
     directory: applyDirectory,
     applied,
     seen: new Map(),
-    absent: new Set(),
+    absent: new Map(),
   };
   for (const path of typeFilesBelow(applyDirectory)) {
     if (readTypeSource(path, timetable).type)
@@ -101,7 +109,7 @@ export async function startApplying(
         if (!paths.includes(path) && path !== applyDirectory) deps.failures.delete(path);
       }
       // First, so that the schedule of a renamed file is never active twice.
-      await followFiles(state, paths);
+      if (!(await followFiles(state, paths))) return;
       for (const path of paths) {
         await logProblem(state, path, () => checkFile(state, path));
       }
@@ -133,25 +141,68 @@ async function logProblem(state: State, path: string, work: () => Promise<void>)
   }
 }
 
-/** Acts only on a change, so that it never undoes what a user or another node did afterwards. */
-async function followFiles(state: State, paths: readonly string[]): Promise<void> {
+/**
+ * Pauses and resumes only on a change, so that it never undoes what a user or another node did
+ * afterwards. Returns false if a file has just gone missing, because a new one may be its rename.
+ */
+async function followFiles(state: State, paths: readonly string[]): Promise<boolean> {
   const { applied, absent, seen } = state;
   const present = new Set(paths.map((path) => typeNameOf(basename(path))));
   for (const path of seen.keys()) if (!paths.includes(path)) seen.delete(path);
-  for (const [type, hash] of applied) {
-    // An editor may save by renaming, so a file must be missing at two checks.
-    const wasAbsent = absent.delete(type);
-    const isGone = !present.has(type);
-    if (isGone) absent.add(type);
-    const isMarked = hash.startsWith(goneMark);
-    if (isGone !== isMarked && (wasAbsent || !isGone)) await setGone(state, type, hash, isGone);
-  }
+  for (const type of absent.keys()) if (present.has(type)) absent.delete(type);
+  const missing = [...applied.keys()].filter((type) => !present.has(type));
+  const isSettled = missing.every((type) => absent.has(type));
+  for (const type of missing) await followMissing(state, type, paths);
+  if (!isSettled) return false;
+  for (const type of applied.keys())
+    if (present.has(type) && isMarked(state, type)) await setGone(state, type, paths, false);
+  return true;
 }
 
-async function setGone(state: State, type: string, hash: string, isGone: boolean): Promise<void> {
-  const { control, config, log, directory } = state;
-  const change = { type, directory, isGone, moving: movingIn(state, directory) };
-  const names = await control.setFileGone(change, `node ${config.name}`);
+async function followMissing(state: State, type: string, paths: readonly string[]): Promise<void> {
+  const { control, config, log, absent, directory } = state;
+  // An empty directory may be a mount point without its disk, so it never stops a server.
+  const checksMax = paths.length === 0 ? checksToPause : Infinity;
+  const checks = Math.min((absent.get(type) ?? 0) + 1, checksMax);
+  const isGone = checks >= checksToPause;
+  if (isGone && !isMarked(state, type)) await setGone(state, type, paths, true);
+  if (isGone && (checks === checksToStop || newTexts(state, paths).length > 0)) {
+    const file = watchedFile(state, type, paths);
+    for (const name of await control.stopServersOf(file, `node ${config.name}`))
+      log.warn(`stopped the run of the schedule ${name}, because its file has left ${directory}`);
+  }
+  // Last, so that a failure is tried again.
+  absent.set(type, checks);
+}
+
+function isMarked({ applied }: State, type: string): boolean {
+  return applied.get(type)?.startsWith(goneMark) === true;
+}
+
+function newTexts(state: State, paths: readonly string[]): readonly string[] {
+  return paths.flatMap((path) => {
+    const name = typeNameOf(basename(path)) ?? "";
+    if (state.applied.has(name) && !isMarked(state, name)) return [];
+    const { type, toml } = readTypeSource(path, timetable);
+    return type ? toml : [];
+  });
+}
+
+function watchedFile(state: State, type: string, paths: readonly string[]): WatchedFile {
+  const { directory } = state;
+  return { type, directory, moving: movingIn(state, directory), newTexts: newTexts(state, paths) };
+}
+
+async function setGone(
+  state: State,
+  type: string,
+  paths: readonly string[],
+  isGone: boolean,
+): Promise<void> {
+  const { control, config, log, directory, applied } = state;
+  const hash = applied.get(type) ?? "";
+  const file = watchedFile(state, type, paths);
+  const names = await control.setFileGone(file, isGone, `node ${config.name}`);
   // If the type was removed meanwhile, its file must be applied again.
   const isKept = control.definitions().types.some(({ name }) => name === type);
   const kept = isKept ? hash.slice(goneMark.length) : "";

@@ -315,6 +315,7 @@ export function createFakeControl(): FakeControl {
 
     types: async () => [fakeType],
     setFileGone: async () => [],
+    stopServersOf: async () => [],
     appliedTypes: () => [],
     pausedTypes: () => [],
     pools: () => [],

@@ -41,6 +41,7 @@ import { assertSpecSize } from "../submission/submission-spec.ts";
 import {
   adoptionWarnings,
   setFileGone,
+  stopServersOf,
   syncSchedules,
   type TypeSchedulesDeps,
 } from "./type-schedules.ts";
@@ -57,7 +58,8 @@ export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
   return {
     applyType: (...request) => applyType(deps, ...request),
     removeType: (name, isDryRun = false, source) => removeType(deps, name, isDryRun, source),
-    setFileGone: (change, by) => setFileGone(deps, change, by),
+    setFileGone: (file, isGone, by) => setFileGone(deps, file, isGone, by),
+    stopServersOf: (file, by) => stopServersOf(deps, file, by),
     appliedTypes: () => deps.named.all("type").map(({ name }) => name),
     definitions: () => definitions(deps),
     async definitionUpload(sha256) {

@@ -9,22 +9,28 @@ import {
   scheduleSourceOf,
   watchedSourceOf,
 } from "../../core/named/applied-type.ts";
+import { isStopping } from "../../core/register/value.ts";
 import { type ChangeFacts, withSettings } from "../../core/schedule/change.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
+import { isAlways } from "../../core/spec/schedule-definition.ts";
 import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
 import { diffTypes, type TypeContent } from "../../core/task-type/type-diff.ts";
-import type { FileChange } from "../../ports/control/task-types.ts";
+import type { WatchedFile } from "../../ports/control/task-types.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { NamedRecords, Update } from "../named/named-records.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
+import type { RunHistory } from "../schedules/run-history.ts";
 import type { ScheduleClock } from "../schedules/schedule-clock.ts";
+import type { TaskActions } from "../tasks/task-actions.ts";
 
 export interface TypeSchedulesDeps {
   readonly ports: EnginePorts;
   readonly named: NamedIndex;
   readonly namedRecords: NamedRecords;
   readonly scheduleClock: ScheduleClock;
+  readonly runHistory: RunHistory;
+  readonly taskActions: TaskActions;
 }
 
 interface Wanted {
@@ -134,14 +140,12 @@ export function adoptionWarnings(
 /** See `ApplyControl.setFileGone`. */
 export async function setFileGone(
   deps: TypeSchedulesDeps,
-  { type, directory, isGone, moving }: FileChange,
+  file: WatchedFile,
+  isGone: boolean,
   by: string,
 ): Promise<readonly string[]> {
-  const { source, updatedBy } = deps.named.get("type", type) ?? {};
-  const isTaken = source !== undefined && source !== watchedSourceOf(directory);
-  // The node's directory may have had another path when it applied the file.
-  const hasMoved = isTaken && isWatched(source) && updatedBy === by;
-  if (isGone && isTaken && !hasMoved) return [];
+  const { type, directory, moving } = file;
+  if (isGone && isTakenOver(deps, file, by)) return [];
   const isOwn = ({ definition }: Schedule) => definition.source === scheduleSourceOf(type);
   const changed: string[] = [];
   for (const { name, value } of deps.named.all("schedule")) {
@@ -154,6 +158,40 @@ export async function setFileGone(
     if (before !== after) changed.push(name);
   }
   return changed;
+}
+
+/** See `ApplyControl.stopServersOf`. */
+export async function stopServersOf(
+  deps: TypeSchedulesDeps,
+  file: WatchedFile,
+  by: string,
+): Promise<readonly string[]> {
+  const { named, runHistory, taskActions } = deps;
+  const isOwnType = !isTakenOver(deps, file, by);
+  const isLeft = ({ definition, paused, goneFrom }: Schedule) =>
+    isAlways(definition) &&
+    definition.source === scheduleSourceOf(file.type) &&
+    (goneFrom !== undefined || (paused && isOwnType));
+  const runsOf = (name: string) =>
+    runHistory.unended(name).filter(({ decided }) => !isStopping(decided.value));
+  const names = named
+    .all("schedule")
+    .flatMap(({ name, value }) => (isLeft(value) && !file.moving.includes(name) ? name : []))
+    .filter((name) => runsOf(name).length > 0);
+  await Promise.all(names.flatMap(runsOf).map(({ id }) => taskActions.cancel(id)));
+  return names;
+}
+
+/** Whether the type comes from another source than the directory, and so outlives its file. */
+function isTakenOver({ named }: TypeSchedulesDeps, file: WatchedFile, by: string): boolean {
+  const stored = named.get("type", file.type);
+  if (stored?.source === undefined || stored.source === watchedSourceOf(file.directory))
+    return false;
+  // The node's directory may have had another path when it applied the file.
+  const hasMoved = isWatched(stored.source) && stored.updatedBy === by;
+  // Someone may apply the watched checkout by hand. After a rename there, the job would run twice.
+  const isRenamed = file.newTexts.includes(stored.toml);
+  return !hasMoved && !isRenamed;
 }
 
 /** A user's pause gets no mark, so it outlasts the file's return. */

@@ -42,11 +42,12 @@ export interface TypeUpdate extends TypeCondition {
   readonly source?: string | undefined;
 }
 
-/** The file of a type has left a watched directory, or has returned. */
-export interface FileChange {
+/** The file of a type that has left a watched directory, or has returned. */
+export interface WatchedFile {
   readonly type: string;
   readonly directory: string;
-  readonly isGone: boolean;
+  /** The valid files that have just appeared in the directory. */
+  readonly newTexts: readonly string[];
   /** Schedules that another file is about to take, and that therefore go on. */
   readonly moving: readonly string[];
 }
@@ -67,7 +68,12 @@ export interface ApplyControl {
    * Pauses the active schedules of a type whose file is gone, unless another source has taken the
    * type, or resumes those that it has paused. Returns their names.
    */
-  setFileGone(change: FileChange, by: string): Promise<readonly string[]>;
+  setFileGone(file: WatchedFile, isGone: boolean, by: string): Promise<readonly string[]>;
+  /**
+   * Cancels the runs of the paused `@always` schedules of a type whose file is gone, and waits for
+   * their end. Returns the names of the schedules that had one.
+   */
+  stopServersOf(file: WatchedFile, by: string): Promise<readonly string[]>;
   /** The names of the cluster types, sorted. */
   appliedTypes(): readonly string[];
   definitions(): Definitions;

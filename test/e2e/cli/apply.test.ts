@@ -272,6 +272,46 @@ test("the schedules of a file that leaves a watched directory pause until it ret
   for (const type of ["bill", "billing", "two"]) await cli.output("rm", "type", type);
 });
 
+test("a rename in a watched directory stops the old server first, and nothing else does", async () => {
+  const log = at("server.log");
+  const events = () => readFileSync(log, "utf8").split("\n").slice(0, -1);
+  const until = (name: string, state: string) =>
+    eventually(`${name} is ${state}`, async () => {
+      const response = await nodes[2].request("GET", `/schedule/${name}`);
+      return (await response.json()).state === state;
+    });
+  write("server.log", "");
+  write("site/other.toml", 'command = "true"');
+  write(
+    "site/web.toml",
+    `command = "trap 'sleep 1; echo down >> ${log}; exit' TERM; echo up >> ${log}; sleep 600 & wait"
+[[schedule]]
+when = "@always"`,
+  );
+  renameSync(at("watched"), at("before"));
+  renameSync(at("site"), at("watched"));
+  await eventually("it serves", () => events().length === 1);
+
+  renameSync(at("watched/web.toml"), at("watched/web.toml~"));
+  await until("web", "PAUSED");
+  renameSync(at("watched/web.toml~"), at("watched/web.toml"));
+  await until("web", "ACTIVE");
+  renameSync(at("watched"), at("site"));
+  mkdirSync(at("watched"), { recursive: true });
+  await until("web", "PAUSED");
+  renameSync(at("site"), at("watched"));
+  await until("web", "ACTIVE");
+  expect(events()).toEqual(["up"]);
+
+  renameSync(at("watched/web.toml"), at("watched/www.toml"));
+  await eventually("the new name serves", () => events().length === 3);
+  renameSync(at("watched/www.toml"), at("watched/web.toml"));
+  await eventually("the old name serves", () => events().length === 5);
+  expect(events()).toEqual(["up", "down", "up", "down", "up"]);
+  for (const type of ["web", "www", "other"]) await cli.output("rm", "type", type);
+  expect((await cli.blanket("cancel", "all", "--schedule", "web", "-y")).code).toBe(0);
+});
+
 test("an import restores the types, and the schedules paused", async () => {
   await cli.output("export", at("export"));
   const node = await startTestNode({ environment: { BLANKET_NAME: "fresh" } });

@@ -1,12 +1,15 @@
 import { expect, test } from "vitest";
 
+import { watchedSourceOf } from "../../../../src/core/named/applied-type.ts";
 import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
+import { keptText } from "../../../../src/present/schedule.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const plain = 'command = "true"\n';
 const table = (name: string, when = "@daily") =>
   `[[schedule]]\nname = "${name}"\nwhen = "${when}"\n`;
+const goneFile = { type: "job", directory: "/w", moving: [], newTexts: [] };
 
 async function start(...names: string[]) {
   const cluster = await startVirtualCluster(Object.fromEntries(names.map((name) => [name, {}])));
@@ -250,8 +253,7 @@ test("another source replaces a type only if it adopts it", async () => {
 test("a missing file pauses only its own source's schedules, and ends only that pause", async () => {
   const { at, apply } = await start("rabbit");
   const toml = plain + table("a") + table("b") + table("c");
-  const setGone = (isGone: boolean) =>
-    at((control) => control.setFileGone({ type: "job", directory: "/w", isGone, moving: [] }, "n"));
+  const setGone = (isGone: boolean) => at((control) => control.setFileGone(goneFile, isGone, "n"));
   const pause = (name: string) =>
     at((control) =>
       control.editSchedule(name, async (definition) => ({ definition, paused: true }), "ada"),
@@ -268,4 +270,44 @@ test("a missing file pauses only its own source's schedules, and ends only that 
   expect(await at((control) => control.schedules())).toMatchObject(
     ["PAUSED", "PAUSED", "ACTIVE"].map((state) => ({ state, cause: null })),
   );
+});
+
+test("a renamed file pauses its schedules, also if it was last applied by hand", async () => {
+  const { at, apply } = await start("rabbit");
+  const toml = plain + table("a");
+  const setGone = (newTexts: string[]) =>
+    at((control) => control.setFileGone({ ...goneFile, newTexts }, true, "n"));
+  await apply(toml, { source: "repository" });
+  expect(await setGone([plain])).toEqual([]);
+  expect(await setGone([plain, toml])).toEqual(["a"]);
+});
+
+test("only the servers of a missing file's paused schedules are stopped", async () => {
+  const { cluster, at, apply } = await start("rabbit");
+  const servers = ["gone", "paused", "moving"].map((name) => table(name, "@always"));
+  const long = 'environment.default = [{ name = "RUNS_MS", value = "3600000" }]\n';
+  const toml = `${plain}${long}${servers.join("")}${table("timed", "@every 1s")}`;
+  await apply(toml, { source: watchedSourceOf("/w") });
+  await cluster.pass(5_000);
+  const file = { ...goneFile, moving: ["moving"] };
+  const stop = () => at((control) => control.stopServersOf(file, "n"));
+  expect(await stop()).toEqual([]);
+  await at((control) =>
+    control.editSchedule("paused", async (definition) => ({ definition, paused: true }), "ada"),
+  );
+  await at((control) => control.setFileGone(file, true, "n"));
+  expect([await stop(), await stop()]).toEqual([["gone", "paused"], []]);
+});
+
+test.each([
+  ["", /^up to 100 runs plus 1,?000 failures; the last/],
+  ['success = "forever"', /^all successful runs, and up to 1,?000 failures/],
+  ['error = "forever"', /^all runs that did not succeed, and up to 100 successful runs/],
+  ['success = "forever"\nerror = "forever"', /^all runs$/],
+])("a schedule says what it keeps with the retention %j", async (retention, text) => {
+  const { at, apply } = await start("rabbit");
+  await apply(`${plain}[retention]\n${retention}\n${table("a")}${table("b")}keep_runs = 5`);
+  const [byDefault, chosen] = (await at((control) => control.schedules())).map(keptText);
+  expect(byDefault).toMatch(text);
+  expect(chosen).toMatch(/^up to 5 runs/);
 });
