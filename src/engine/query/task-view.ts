@@ -20,7 +20,6 @@ import { runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { canExpire } from "../../core/task/expiry.ts";
 import type { GroupView } from "../../core/task/group-view.ts";
-import { givenUpReason } from "../../core/task/lost-owner.ts";
 import type { Restraint } from "../../core/task/restraint.ts";
 import { whyRetrying } from "../../core/task/retry.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
@@ -28,6 +27,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { toTaskView } from "../../core/task/to-view.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import { whyGivenUp } from "../consensus/take-over.ts";
 import type { Runs } from "../execution/runs.ts";
 import {
   clusterTypeFault,
@@ -211,8 +211,7 @@ function reasonFor(
 ): Reason | null {
   if (state === "HELD") return deps.startGate.heldReason(record) ?? null;
   const { spec, value } = record.decided;
-  if (state === "LOST" && value.phase !== "CLOSED")
-    return { cause: "given-up", text: givenUpReason };
+  if (state === "LOST" && value.phase !== "CLOSED") return whyGivenUp(deps, record);
   if (state === "SCHEDULED") return whyScheduled(deps, record, group);
   if (state === "BLOCKED") {
     const text = `waiting for ${describeDependencies(unended(spec))}`;

@@ -8,7 +8,7 @@ import { type LostRun, mayRunUntil } from "../../core/schedule/overlap.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { hasTicks, type ScheduleDefinition } from "../../core/spec/schedule-definition.ts";
 import type { EnginePorts } from "../base/ports.ts";
-import { isStranded as hasRemovedVoters } from "../consensus/take-over.ts";
+import { isOrphaned, isStranded as hasRemovedVoters } from "../consensus/take-over.ts";
 import { typeOfTask } from "../execution/wall-time.ts";
 import type { Members } from "../membership/members.ts";
 import type { MemberStates } from "../query/member-states.ts";
@@ -93,15 +93,6 @@ export function isStranded(deps: OverlapDeps, schedule: string, run: TaskRecord)
   if (isApart(deps, schedule, run) || isStopping(run.decided.value)) return false;
   if (countsUntil(deps, schedule, run) !== 0) return false;
   return isPinnedToLostNode(deps, run) || isOrphaned(deps, run);
-}
-
-/** Whether the voters of the run, or of one of its members, were removed. */
-export function isOrphaned(
-  { members, replica }: Pick<OverlapDeps, "members" | "replica">,
-  run: TaskRecord,
-): boolean {
-  const tasks = [run, ...unendedMembers(replica.rows, run)];
-  return tasks.some((task) => hasRemovedVoters(members, task));
 }
 
 /**

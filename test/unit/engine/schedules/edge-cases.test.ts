@@ -113,8 +113,11 @@ test("a waiting run that has lost its voters for good does not stop the schedule
   await cluster.pass(minute);
   for (const name of lost) await cluster.ask("rabbit", (control) => control.removeNode(name));
   await cluster.pass(30 * second);
-  const states = (await runs()).map(({ state }) => state);
-  expect(states.slice(0, 2)).toEqual(["LOST", "SUCCESS"]);
+  const reason = "given up, because its voters were removed";
+  expect((await runs()).slice(0, 2)).toMatchObject([
+    { state: "LOST", cause: "voters-removed", reason },
+    { state: "SUCCESS" },
+  ]);
 });
 
 test("a node that still sees a tick replacing does not cancel that tick's run", async () => {
