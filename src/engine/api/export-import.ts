@@ -1,5 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
-import { startingFiles } from "../../core/record/record.ts";
+import { blobGraceMs } from "../../core/output/blob-uses.ts";
+import { startingFiles, type TaskRecord } from "../../core/record/record.ts";
+import { type ExportedTask, unfinishedFormat } from "../../core/task/exported-task.ts";
 import type { ExportControl } from "../../ports/control/export-import.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
@@ -30,11 +32,25 @@ interface ExportApiDeps extends ExportTasksDeps {
 
 export function createExportApi(deps: ExportApiDeps): ExportControl {
   const { ports, presenter } = deps;
+  /** The records of recent export lines. Their tasks may save again before the files are read. */
+  const withCheckpoint = new Set<TaskRecord>();
+
+  async function* remembering(tasks: AsyncIterable<ExportedTask>): AsyncGenerator<ExportedTask> {
+    for await (const task of tasks) {
+      const { format, record } = task;
+      if (format === unfinishedFormat && record.checkpoint) {
+        withCheckpoint.add(record);
+        ports.clock.after(blobGraceMs, () => withCheckpoint.delete(record));
+      }
+      yield task;
+    }
+  }
+
   return {
     archived: (filter, page, signal) => archivedTasks(ports.files, filter, page, signal),
     export(filter) {
       assertLoaded(deps);
-      return exportTasks(deps, filter);
+      return remembering(exportTasks(deps, filter));
     },
     async import(task, archives) {
       assertReady(deps);
@@ -43,9 +59,11 @@ export function createExportApi(deps: ExportApiDeps): ExportControl {
     },
     async exportUpload(idOrPrefix, sha256) {
       const record = await deps.lookup.record(idOrPrefix);
-      const upload = startingFiles(record).find((file) => file.sha256 === sha256);
-      if (upload !== undefined) return openBlob(deps, record, upload);
       const { id } = record;
+      const exported = [...withCheckpoint].filter((each) => each.id === id);
+      const files = [record, ...exported].flatMap(startingFiles);
+      const upload = files.find((file) => file.sha256 === sha256);
+      if (upload !== undefined) return openBlob(deps, record, upload);
       const sentence = `${id} has no upload with that SHA-256; the task may have been edited, so export it again.`;
       throw new BlanketError("FILE_UNKNOWN", sentence, { id });
     },

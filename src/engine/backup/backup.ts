@@ -17,13 +17,13 @@ import type { BackupControl, BackupRequest } from "../../ports/control/backup.ts
 import type { Tokens } from "../access/tokens.ts";
 import { chunksOf } from "../base/chunks.ts";
 import { assertReady, type Session } from "../base/session.ts";
+import { withCurrentCheckpoint } from "../execution/current-checkpoint.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
 import type { ResultFilesDeps } from "../files/result-files.ts";
 import { lagging } from "../groups/availability.ts";
 import type { HoursDeps } from "../hours/sync.ts";
 import { ownerNames } from "../query/export-tasks.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
-import { withCurrentCheckpoint } from "./current-checkpoint.ts";
 import { type BackupFiles, createBackupFiles } from "./files.ts";
 import { saveHours } from "./hours.ts";
 import { type Snapshot, type SnapshotDeps, takeSnapshot } from "./snapshot.ts";

@@ -6,6 +6,7 @@ import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-ta
 import type { ExportFilter } from "../../core/task/filter.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { withCurrentCheckpoint } from "../execution/current-checkpoint.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { readFilesToShow, type SubmittedFileDeps } from "../files/submitted-files.ts";
@@ -64,7 +65,10 @@ async function exportedUnfinished(
 ): Promise<ExportedTask> {
   const { decided } = record;
   if (decided.value.phase === "CLOSED") return exportedTask(deps, record);
-  if (!record.forced) return { format: unfinishedFormat, ...(await exportedTask(deps, record)) };
+  if (!record.forced) {
+    const current = decided.spec.member ? record : await withCurrentCheckpoint(deps, record);
+    return { format: unfinishedFormat, ...(await exportedTask(deps, current)) };
+  }
   // An operator gave the task up, so it must come back as LOST and not as a task to resume.
   const { seq, n, rev, specHash, ops } = decided.value;
   const value = { phase: "CLOSED", why: "lost", seq: seq + 1, n, rev, specHash, ops } as const;

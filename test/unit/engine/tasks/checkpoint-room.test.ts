@@ -164,6 +164,28 @@ it("a backup has the files of a task that saves meanwhile", async () => {
   expect(target.epochs).toEqual([2]);
 });
 
+it.for(trio)("an export through %s has a checkpoint that the task supersedes", async (name) => {
+  const lab = await start();
+  lab.behave({ runMs: hourMs });
+  await lab.job("train");
+  const run = await lab.started("train");
+  await lab.save(run, 1);
+  await lab.pass(2_000);
+  const [{ record }] = await lab.at(
+    (control) => Array.fromAsync(control.export({ isAll: true })),
+    name,
+  );
+  await lab.save(run, 2);
+  await lab.save(run, 3);
+  await lab.pass(2_000);
+  const { sha256, sizeBytes } = record.checkpoint.tree;
+  const chunks = await lab.at(
+    async (control) => Array.fromAsync((await control.exportUpload(run.id, sha256)).read()),
+    name,
+  );
+  expect(Buffer.concat(chunks)).toHaveLength(sizeBytes);
+});
+
 describe("an attempt that cannot be prepared", () => {
   it("says what is missing, frees its slot, and uses no retry", async () => {
     const lab = await start(["rabbit"], { slots: 1 });

@@ -1,16 +1,16 @@
 import { sameData } from "../../core/compare.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { keptCheckpointFiles } from "../../core/spec/checkpoint.ts";
-import { newestCheckpoint } from "../execution/newest-checkpoint.ts";
 import { everyNode, fetchBlobs, type FetchBlobsDeps } from "../files/fetch-blobs.ts";
 import type { Replica } from "../replica/replica.ts";
+import { newestCheckpoint } from "./newest-checkpoint.ts";
 
-/** A task that saves faster than this node fetches must not hold up the backup for ever. */
+/** A task that saves faster than this node fetches must not hold up a backup or an export for ever. */
 const triesMax = 10;
 
 /**
- * The record of a snapshot, with a checkpoint whose files are on this node if any node has them. A
- * running task deletes those of the snapshot when it saves again.
+ * The record, with a checkpoint whose files are on this node if any node has them. A
+ * running task deletes those of an earlier checkpoint when it saves again.
  */
 export async function withCurrentCheckpoint(
   deps: FetchBlobsDeps & { readonly replica: Replica },
