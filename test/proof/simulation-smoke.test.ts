@@ -19,7 +19,8 @@ it.each([
   { mode: "gangs", seeds: "5" },
   { mode: "pools", seeds: "5" },
   { mode: "cleanups", seeds: "5" },
-  { mode: "directories", seeds: "3" },
+  // A temporary node joins in none of the seeds 101 to 103.
+  { mode: "directories", seeds: "3", first: "9" },
   { mode: "disasters", seeds: "3" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, first = "101" }) => {
   // Each worker takes about as long to load and warm up as five seeds.
@@ -32,7 +33,8 @@ it.each([
 
 /**
  * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools,
- * gangs, packs, fair share, transfers, releases and directories, and two for kept room.
+ * gangs, packs, fair share, transfers, releases and directories, and two each for kept room and for
+ * a node that joins late.
  */
 const flaws = [
   "vote-unsynced",
@@ -54,6 +56,8 @@ const flaws = [
   "no-pause-after-full-disk",
   "dropped-before-saved",
   "any-copy-will-do",
+  "unfinished-path-forgotten",
+  "untimed-at-any-time",
 ];
 
 /** Some flaws show only in certain clusters. Their search starts at a seed that draws one. */
@@ -65,6 +69,9 @@ const firstSeeds: Readonly<Record<string, string>> = {
   // A contest on two machines, and on one.
   "all-keep-room": "103",
   "no-room-kept": "33",
+  // A temporary node that joins late.
+  "unfinished-path-forgotten": "10",
+  "untimed-at-any-time": "9",
 };
 
 it.concurrent.for(flaws)("finds the planted flaw %s", async (flaw, context) => {

@@ -52,7 +52,12 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
 
   cleanups: [],
 
-  directories: ["task of --here starts", "task with a cwd starts"],
+  directories: [
+    "task of --here starts",
+    "task with a cwd starts",
+    "half-written path made again",
+    "untimed task starts on a temporary node",
+  ],
 
   disasters: ["recover"],
 };

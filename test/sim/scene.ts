@@ -28,7 +28,10 @@ export interface Scene {
 const patienceMs = 30_000;
 
 export function createScene(seed: number, isTraced = false, plan?: Plan): Scene {
-  const world = createWorld(seed, isTraced, plan, [...pooledTypes, "solo"]);
+  return sceneOf(createWorld(seed, isTraced, plan, [...pooledTypes, "solo"]));
+}
+
+export function sceneOf(world: World): Scene {
   const { machines, timeline, weather, judge } = world;
   const isFound = (): boolean => judge.finding() !== undefined;
 

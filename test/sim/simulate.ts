@@ -11,6 +11,7 @@ import { holdContest } from "./users/contest.ts";
 import { convert } from "./users/conversion.ts";
 import { inDirectory } from "./users/directories.ts";
 import { ganged, linked, tendGroups } from "./users/groups.ts";
+import { admitLatecomer } from "./users/latecomer.ts";
 import { rotate } from "./users/rotation.ts";
 import { createScheduleUsers, type ScheduleUsers } from "./users/schedules.ts";
 import type { Variation } from "./users/submissions.ts";
@@ -26,7 +27,8 @@ import { additionsOf, createWorld, type World } from "./world.ts";
  * - `gangs`: as `liveness`, with gangs that compete with each other and with ordinary tasks
  * - `cleanups`: as `liveness`, with task types that have a cleanup
  * - `pools`: as `liveness`, with types that have limits and rates
- * - `directories`: as `liveness`, with tasks whose directory only some machines have
+ * - `directories`: as `liveness`, with tasks whose directory only some machines have, and then
+ *   a temporary node
  * - `disasters`: as `groups` and `pools`, until a majority loses its disks and `recover` is run
  */
 export type Mode =
@@ -127,6 +129,7 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
     }
     await comeToRest(world, users, isOver, schedules);
     await holdContest(world, users, isOver);
+    if (mode === "directories" && !world.isContested) await admitLatecomer(world, users, isOver);
   });
 }
 

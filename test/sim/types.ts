@@ -58,7 +58,13 @@ variables = { TYPE = "/TYPE", ORDER = "/ORDER", RUNS_MS = "/RUNS_MS", EXITS = "/
  */
 const hooked = loadType("hooked", Buffer.from(hookedToml)).document;
 
-/** Only users/contest.ts submits it, so no node has fenced it off. */
+export const madePath = "/made";
+
+/** users/latecomer.ts applies it. */
+export const makerToml = `retention = { success = "1h", error = "1h" }
+steps.make = { command = "true", creates = "${madePath}", timeout = "5s" }`;
+
+/** It is submitted only after the faults, so no node has fenced it off. */
 const contested = documents.plain;
 
 /** Types with a driver, which only the tests of drivers use. */

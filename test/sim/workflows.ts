@@ -110,8 +110,11 @@ export interface SimStep {
   readonly needsApproval?: boolean;
 }
 
+/** The steps of `makerToml`. No machine has a file for it. */
+const maker = { steps: { make: { command: "true" } } };
+
 export function stepsOf(type: string): readonly SimStep[] {
-  const steps: Record<string, StepDocument> = workflows[type as Workflow].steps;
+  const steps: Record<string, StepDocument> = { ...workflows, maker }[type as Workflow].steps;
   function totalOf({ each = [""] }: StepDocument): number {
     if ("follow" in each) return totalOf(steps[each.follow]);
     if ("step" in each) return "file" in each ? output.lines : 1;

@@ -1,5 +1,6 @@
 import { isTooOld } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
+import type { TemporarySettings } from "../../src/core/membership/temporary.ts";
 import { isShortened } from "../../src/core/record/chain.ts";
 import type { TaskRecord } from "../../src/core/record/record.ts";
 import { isAlwaysRun } from "../../src/core/schedule/always.ts";
@@ -12,6 +13,7 @@ import { createTimeline } from "../support/timeline.ts";
 import { keySpace, type Cluster, type History } from "./cluster.ts";
 import { watchCheckpoints } from "./faults/cramped.ts";
 import { createDisturbances } from "./faults/disturbances.ts";
+import { beginning } from "./host/host-clock.ts";
 import { createMachine, type Machine, type MachineWatch } from "./host/machine.ts";
 import { savedBy, statePath } from "./host/program.ts";
 import { hasDirectory } from "./host/sim-directories.ts";
@@ -62,6 +64,10 @@ export interface World extends Cluster {
   readonly hasAlways: boolean;
   /** Whether a machine may run a release that is too old for a while. */
   readonly hasOldReleases: boolean;
+  /** The files on a file system that all machines share. Only a temporary node looks there. */
+  readonly writtenPaths: Set<string>;
+  /** A new machine with the first one's time, and its name as its tag. It has no daemon yet. */
+  addTemporary(name: string, settings: TemporarySettings): Machine;
   /** Faults are over, and nobody asks for anything new. */
   isCalm: boolean;
   /** A contest has begun. Its time limits leave no room for anti-entropy to repair lost news. */
@@ -182,10 +188,39 @@ export function createWorld(
     hasApprovals: seed % 11 < 7,
     hasAlways: seed % 7 < 5,
     hasOldReleases: additions.hasOldReleases,
+    writtenPaths: new Set(),
+    addTemporary: (name, settings) => addTemporary(world, machines, name, settings),
     isCalm: false,
     isContested: false,
   };
   return world;
+}
+
+function addTemporary(
+  world: World,
+  machines: Machine[],
+  name: string,
+  temporary: TemporarySettings,
+): Machine {
+  const { judge, trace, writtenPaths } = world;
+  const seeds = machines.map((other) => world.addressOf(other.name));
+  const machine: Machine = createMachine(
+    { ...world, watch: watchOf(judge, trace, () => machine, false) },
+    {
+      name,
+      types: ["contested"],
+      tags: [name],
+      slots: 1,
+      aheadMs: machines[0].clock.now() - beginning - world.timeline.now(),
+      clockRate: 1,
+      seeds: () => seeds,
+      asStored: (operation) => operation,
+      wrapFiles: (files) => ({ ...files, pathExists: async (path) => writtenPaths.has(path) }),
+      borrowing: { name, temporary },
+    },
+  );
+  machines.push(machine);
+  return machine;
 }
 
 /** Only the random modes have these, because some scenes rely on the world of their seed. */

@@ -8,6 +8,7 @@ import { groupBugs } from "./group-bugs.ts";
 import { homeBugs } from "./home-bugs.ts";
 import { hoursBugs } from "./hours-bugs.ts";
 import { isolationBugs } from "./isolation-bugs.ts";
+import { latecomerBugs } from "./latecomer-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { loadBugs } from "./load-bugs.ts";
 import { placementBugs } from "./placement-bugs.ts";
@@ -49,6 +50,7 @@ export const bugs: Bugs = {
   ...placementBugs,
   ...loadBugs,
   ...transferBugs,
+  ...latecomerBugs,
 };
 
 export const bugNames = Object.keys(bugs);

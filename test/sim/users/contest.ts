@@ -90,7 +90,11 @@ async function compete(contest: Contest, isOver: () => boolean): Promise<void> {
 }
 
 /** A cluster with nothing to do comes to rest before all of its nodes take work again. */
-async function isSettled(world: World, users: Users, isOver: () => boolean): Promise<boolean> {
+export async function isSettled(
+  world: World,
+  users: Users,
+  isOver: () => boolean,
+): Promise<boolean> {
   const { machines } = world;
   const views: (readonly NodeView[])[] = [];
   for (const machine of machines) {
