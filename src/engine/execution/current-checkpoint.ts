@@ -5,7 +5,7 @@ import { everyNode, fetchBlobs, type FetchBlobsDeps } from "../files/fetch-blobs
 import type { Replica } from "../replica/replica.ts";
 import { newestCheckpoint } from "./newest-checkpoint.ts";
 
-/** A task that saves faster than this node fetches must not hold up a backup or an export for ever. */
+/** A task that saves faster than this node fetches must not hold up the caller for ever. */
 const triesMax = 10;
 
 /**
