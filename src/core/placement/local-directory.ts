@@ -69,8 +69,9 @@ function isEquipped(member: Member, needs: Needs): boolean {
   if (whyNotForPerson(member, needs) !== undefined) return false;
   const driver = configuredDriver(needs);
   if (driver !== undefined && !drivers.some(({ name }) => name === driver)) return false;
-  if (!groups.some(({ slots, tags }) => slots > 0 && hasTags(needs.tags, new Set(tags))))
-    return false;
+  // A node that is short of space announces no slots until it has room again.
+  const usable = groups.filter(({ slots }) => slots > 0 || member.isShortOfSpace === true);
+  if (!usable.some(({ tags }) => hasTags(needs.tags, new Set(tags)))) return false;
   const room = roomOfMember(member, undefined);
   return fitOf(needs, room) !== "never" || (needsGpus(needs) && mayFitOnCards(needs, room));
 }
