@@ -170,7 +170,9 @@ describe("a node whose disk is full", () => {
       `head -c ${megabytes}M /dev/zero > ${path}; touch model`;
     const run = async (script: string) =>
       node.reaches((await node.submit(bashTask(script))).id, "SUCCESS");
-    const old = await run(`mkdir -p v/lib; touch v/pyvenv.cfg; ${write(20, "v/lib/x")}`);
+    const old = await run(
+      `mkdir -p v/lib/python3; touch v/pyvenv.cfg; ${write(20, "v/lib/python3/x")}`,
+    );
     const large = await run(write(75, "weights"));
     await eventually("the environment is gone", async () => (await node.task(old.id)).deletions);
     expect(await cli.output("show", old.id)).toMatch(/deleted the virtual environment v on/);
@@ -195,7 +197,8 @@ describe("a node whose disk is full", () => {
   it("makes room for outputs that would not fit", async () => {
     const { node } = await startOnSmallDisk(100);
     onTestFinished(() => node.dispose());
-    const script = "mkdir -p v/lib; touch v/pyvenv.cfg; head -c 40M /dev/zero > v/lib/x";
+    const script =
+      "mkdir -p v/lib/python3; touch v/pyvenv.cfg; head -c 40M /dev/zero > v/lib/python3/x";
     const old = await node.submit(bashTask(script));
     await node.reaches(old.id, "SUCCESS");
     const { id } = await node.submit(bashTask("head -c 40M /dev/urandom > m", { outputs: ["m"] }));

@@ -11,7 +11,7 @@ import { logLossText } from "../../core/log/loss.ts";
 import {
   excludeMatcher,
   fitsInRequest,
-  partsAtTop,
+  environmentMarkers,
   patternProblem,
 } from "../../core/output/exclude.ts";
 import { largeBlobs } from "../../core/output/large-files.ts";
@@ -145,6 +145,10 @@ function invalidFilter(message: string): BlanketError {
   return new BlanketError("QUERY_INVALID", message, { field: "exclude" });
 }
 
+function isMarker({ name }: { readonly name: string }): boolean {
+  return environmentMarkers.some((marker) => marker.split("/")[0] === name);
+}
+
 /** The virtual environments that were deleted from these files, each with the reason. */
 async function deletedEnvironments({ replica, members, id, attempt, files }: AttemptLogs) {
   const record = await replica.fetch(id);
@@ -153,7 +157,7 @@ async function deletedEnvironments({ replica, members, id, attempt, files }: Att
     for (const path of deletion.paths ?? []) {
       // Another attempt, or another node's copy, may not be affected.
       const found = await files.open(id, path, attempt);
-      if (found?.kind === "directory" && !found.entries.some(({ name }) => partsAtTop.has(name)))
+      if (found?.kind === "directory" && !found.entries.some(isMarker))
         deleted.set(path, deletionText(deletion));
     }
   }
