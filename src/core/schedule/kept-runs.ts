@@ -12,6 +12,7 @@ export type RunLimit = Pick<ScheduleDefinition, "keepRuns" | "keepRunsChosen">;
 export interface EndedRun extends TaskPosition {
   readonly scheduledAt: number;
   readonly isFailed: boolean;
+  readonly isSuccess: boolean;
   /** Its type or its node has set the retention period for its outcome. */
   readonly hasRetention: boolean;
   /** That period is `"forever"`, so only a chosen limit deletes it. */
@@ -65,6 +66,12 @@ export function keptRuns(
     [...newest, ...last.filter(({ hasRetention }) => !hasRetention)],
     [...others.slice(definition.keepRuns), ...failed.slice(limits.failedRunsKept)],
   );
+}
+
+/** Removing a schedule must not take its last result along, unless that has a period of its own. */
+export function keptAfterRemoval(runs: readonly EndedRun[]): KeptRuns {
+  const newest = runs.find(({ isSuccess }) => isSuccess);
+  return verdict(newest && !newest.hasRetention ? [newest] : [], []);
 }
 
 function ofLastTicks(runs: readonly EndedRun[]): readonly EndedRun[] {

@@ -58,6 +58,8 @@ function ownEnd(deps: KeptViewDeps, { id, leavesAt, details }: Row): End {
   const at = isNever(leavesAt) ? Infinity : leavesAt;
   const name = details?.schedule?.name;
   const definition = name === undefined ? name : deps.named.get("schedule", name)?.definition;
+  if (name !== undefined && definition === undefined && lastingRunsOf(deps, name).has(id))
+    return { rule: "removal", at: Infinity };
   const isLimited = definition !== undefined && (at < Infinity || isLimitChosen(definition));
   if (name === undefined || !isLimited) return { rule: at < Infinity ? "period" : "removal", at };
   const isLasting = lastingRunsOf(deps, name).has(id);

@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import {
   type EndedRun,
+  keptAfterRemoval,
   type KeptRuns,
   keptRuns,
   newestFirst,
@@ -17,7 +18,6 @@ export function isFailedRun({ bucket }: Row): boolean {
   return hasFailed(bucket as TaskState);
 }
 
-/** A schedule that was removed leaves its runs to their retention. */
 export function keptRunsOf(
   rows: TaskIndex,
   named: NamedIndex,
@@ -25,9 +25,9 @@ export function keptRunsOf(
   now: number,
 ): KeptRuns {
   const definition = named.get("schedule", name)?.definition;
-  if (definition === undefined) return { lasting: new Set(), excess: [] };
   const ended = rows.bySchedule(name).filter(({ finishedAt }) => finishedAt > 0);
-  return keptRuns(definition, newestFirst(ended.map(toEndedRun), now + cursorAheadMsMax));
+  const runs = newestFirst(ended.map(toEndedRun), now + cursorAheadMsMax);
+  return definition === undefined ? keptAfterRemoval(runs) : keptRuns(definition, runs);
 }
 
 function toEndedRun(row: Row): EndedRun {
@@ -37,6 +37,7 @@ function toEndedRun(row: Row): EndedRun {
     createdAt,
     scheduledAt: details?.schedule?.at ?? createdAt,
     isFailed: isFailedRun(row),
+    isSuccess: row.bucket === "SUCCESS",
     hasRetention: details?.hasRetention === true,
     isForever: isForever(row.leavesAt),
   };

@@ -106,6 +106,8 @@ test("a person's retry stays, and that of a schedule's run does not", async () =
   const group = await ended(await retry(await run({ environment, ...range(2) })));
   const byRun = await ended(await retryWith(await run({ environment }), { task: tick.id }));
   const ofTick = await ended(await retry(tick));
+  // The newest success outlasts the schedule.
+  await runOf("nightly");
   await at((control) => control.removeSchedule("nightly"));
   await age(400);
   const known = [];

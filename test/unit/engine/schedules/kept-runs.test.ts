@@ -63,7 +63,9 @@ test("ten runs keep their members and files through a restart, until the schedul
   expect(await files()).toHaveLength(20);
   await at((control) => control.removeSchedule("job"));
   await age(31);
-  expect(await count({ members: true })).toBe(0);
+  expect(await count({ members: true })).toBe(3);
+  const [last] = await at((control) => control.list({}, { limit: 9, offset: 0 }));
+  expect(last).toMatchObject({ state: "SUCCESS", kept: { rule: "removal" } });
 });
 
 test("a schedule shows the same runs once their records are only on disk", async () => {
