@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { defaultStates } from "../../core/task/bulk-action.ts";
 import { secretWarning } from "../../present/recovery.ts";
 import { changeFlags } from "../actions/change-tasks.ts";
 import { forEachId, taskChangesAtOnce } from "../actions/for-each-id.ts";
@@ -25,7 +26,7 @@ const rmFlags = {
 export class Rm extends Command {
   static override summary = "Remove tasks, schedules, cluster types, workers or nodes.";
   static override description = [
-    "Removing a task deletes its files and logs. Its uploads stay for up to an hour, unless the disk is short; `blanket doctor` shows their size. A running task is stopped first. Removing a group removes all its members.",
+    "Removing a task deletes its files and logs. Its uploads stay for up to an hour, unless the disk is short; `blanket doctor` shows their size. A running task is stopped first. Removing a group removes all its members. With --until, `all` selects only tasks that have ended, unless you pass --states.",
     "`rm type` takes the names of types that `blanket apply` stored. It also removes the schedules of their files, and names the waiting tasks and other schedules that still use them.",
     "`rm worker` takes worker ids. Each worker finishes its current task and then exits.",
     "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. A removed node refuses to start until you run `blanket add HOST` or pass it --rejoin. You must stop a live node before you can remove it. The command first reports any tasks that would be stranded or lose their files, and asks on a terminal. Elsewhere it needs -y if anything would be lost. It returns once the other nodes have taken over the node's votes. To lose nothing, run `blanket drain NAME --evacuate` before you stop the node.",
@@ -101,9 +102,11 @@ async function taskRemoval(
   words: readonly string[],
   flags: GivenFlags<typeof rmFlags>,
 ): Promise<Removal> {
+  const filter = readAllFilter(words, flags);
   const all = {
     verb: "Remove",
-    filter: readAllFilter(words, flags),
+    filter,
+    ...(filter.until !== undefined && { states: defaultStates("remove", true) }),
     yes: flags.yes === true,
     freesSpace: flags.quiet !== true,
   };

@@ -32,7 +32,9 @@ const BulkBody = Type.Object(
     filter: Type.Object(
       {
         ids: list("Only the tasks with these full ids, including members of groups."),
-        states: list("Only tasks in these states. Default: the states that the action applies to."),
+        states: list(
+          "Only tasks in these states. Default: the states that the action applies to; for `remove` with `until`, the final ones.",
+        ),
         types: list("Only tasks of these types."),
         requiredTags: list("Only tasks that have all of these tags."),
         maxTags: list("Only tasks that have no tags other than these."),

@@ -13,6 +13,11 @@ export const actionStates: Readonly<Record<BulkAction, readonly TaskState[]>> = 
   resume: ["PAUSED"],
 };
 
+/** A task that is still waiting or running is not old, however long ago it was submitted. */
+export function defaultStates(action: BulkAction, hasUntil: boolean): readonly TaskState[] {
+  return action === "remove" && hasUntil ? taskStates.filter(isFinal) : actionStates[action];
+}
+
 /**
  * Splits tasks into the two batches in which to change them. Stopping a running task frees its
  * slot, which would start a waiting task that is about to be cancelled too.

@@ -9,7 +9,7 @@ import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import { failureReason, groupFailures } from "../../../core/stats/failures.ts";
 import {
-  actionStates,
+  defaultStates,
   isSkippedError,
   startedLast,
   type BulkAction,
@@ -143,9 +143,12 @@ function readFilter(action: BulkAction, given: PartOf<typeof changeTasks, "body"
   return { filter: { ...filter, ...statesFor(action, filter) }, page };
 }
 
-function statesFor(action: BulkAction, { states }: TaskFilter) {
+function statesFor(action: BulkAction, { states, until }: TaskFilter) {
   if (states !== undefined) return { states };
-  return { states: actionStates[action], ...(action === "pause" && { withRestored: true }) };
+  return {
+    states: defaultStates(action, until !== undefined),
+    ...(action === "pause" && { withRestored: true }),
+  };
 }
 
 /**
