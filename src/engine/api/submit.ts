@@ -31,6 +31,9 @@ interface SubmitApiDeps extends FindUploadsDeps, SealDeps, InputsDeps {
   readonly uploadPruner: UploadPruner;
 }
 
+const removedWarning =
+  "the task of this key was removed, with its files; use another key to run it again";
+
 export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
   const { ports, options, submitter, presenter, uploadPruner } = deps;
   const copyAhead = createCopyAhead(deps);
@@ -56,6 +59,8 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       await assertAcceptable(submission);
       const sealed = await sealSecrets(deps, submission.type, submission);
       const { record, created, warnings } = await accept(sealed, submittedBy);
+      if (record.removed)
+        return { task: presenter.show(record), created, warnings: [...warnings, removedWarning] };
       if (record.decided.spec.after === undefined)
         return { task: presenter.show(record), created, warnings };
       // Dependencies that have already ended should show in the response.

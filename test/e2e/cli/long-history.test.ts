@@ -42,3 +42,23 @@ test("ps sorts by size, and rm says what it frees", async () => {
   const { err } = await cli.blanket("rm", "all", "-y", "-l", "2");
   expect(err).toMatch(/removing 2 tasks frees 7\.\d MB/);
 });
+
+test("removing old tasks spares those that have not ended", async () => {
+  const ended = await cli.submitted("echo_task", "--wait");
+  const waiting = await cli.submitted("echo_task", "--in", "1h");
+  const until = new Date(Date.now() + 60_000).toISOString();
+  const dryRun = { action: "remove", filter: { types: "echo_task", until }, dryRun: true };
+  const answer = await (await node.request("POST", "/task/bulk", dryRun)).json();
+  expect(answer.matched).toBe(1);
+  const remove = (...more) =>
+    cli.output("rm", "all", "-yqt", "echo_task", "--until", until, ...more);
+  expect(await remove()).toBe(`${ended}\n`);
+  expect(await remove("-s", "SCHEDULED")).toBe(`${waiting}\n`);
+});
+
+test("a repeated key says that its task was removed", async () => {
+  const repeat = () => cli.blanket("run", "--key", "once", "--wait", "--", "true");
+  await repeat();
+  await cli.output("rm", "key:once");
+  expect((await repeat()).err).toContain("was removed");
+});
