@@ -1,5 +1,6 @@
 import { backoffMs } from "../../core/backoff.ts";
 import type { Reason } from "../../core/causes.ts";
+import { isDiskShort } from "../../core/health/disk.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { interrupted } from "../../core/membership/temporary.ts";
 import { savesPaths, withNote } from "../../core/output/checkpoint-paths.ts";
@@ -212,7 +213,7 @@ function concludeWith(
   const attemptEnd = {
     n: attempt,
     endedBefore: triesUsed(value),
-    outcome: withFilesNoted(deps, task.working, attempt, outcome),
+    outcome: withFilesNoted(deps, task.working, attempt, withDiskNoted(deps, outcome)),
     stop: isStopping(task.working.decided.value),
     onLost: spec.onLost,
     retry: spec.retry,
@@ -223,6 +224,12 @@ function concludeWith(
   if (!isMixed) deps.health.endedHere(task.working, attempt, outcome);
   deps.claimAhead.observe(task.working, attempt, outcome);
   conclude(deps, task, attempt, commandAfter(attemptEnd, members.time(), ports.random.float()));
+}
+
+/** A program that cannot write says so only in its log, which may lack that line too. */
+function withDiskNoted({ ports }: CompleterDeps, outcome: Outcome): Outcome {
+  const isSuspect = outcome.kind === "error" && outcome.exitCode && isDiskShort(ports.host(0).disk);
+  return isSuspect ? withNote(outcome, "its node was short of disk space") : outcome;
 }
 
 /** Only this node can see the files, and all nodes need the fact for the limit on history. */

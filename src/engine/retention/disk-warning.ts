@@ -83,7 +83,9 @@ async function warningOf(deps: DiskWarningDeps): Promise<DiskWarning | undefined
     if (finishedAt > since && isLasting) recentBytes += await localResults.bytesOf(id);
   }
   if (!isRunningOut(host.disk, recentBytes)) return undefined;
-  return { recentBytes, largest: await largestOf(deps, rows) };
+  // The task that has filled the disk cannot be recorded as ended. The store's error names it.
+  const isComplete = deps.session.phase !== "storeless";
+  return { recentBytes, largest: isComplete ? await largestOf(deps, rows) : [] };
 }
 
 /** Members count for their group, because `rm` takes the group. */

@@ -53,9 +53,7 @@ function ProblemRow({ problem }: { readonly problem: Problem }) {
         </span>
         <span class="overview-problem-text">
           <strong>{title}</strong>
-          <span class="muted truncate" title={detail}>
-            {detail}
-          </span>
+          <span class="muted">{detail}</span>
         </span>
         {path && (
           <span class="overview-problem-action">

@@ -4,6 +4,7 @@
  */
 import { expect, it } from "vitest";
 
+import { environmentOf } from "../../../sim/host/program.ts";
 import { ops, startNotifying } from "../../../support/notifying-cluster.ts";
 
 const plenty = 2 ** 39;
@@ -24,6 +25,8 @@ it("leaves waiting tasks to other nodes, and starts its own again when it has ro
   await schedule({ when: "@yearly", nodes: "all" });
   const runs = await at((control) => control.runSchedule("job", "test"), "otter");
   expect(runs).toHaveLength(2);
+  const array = await submit(0, { ...quiet, array: { items: { kind: "nodes" } } });
+  expect(array.group.total).toBe(2);
   await cluster.pass(10_000);
   for (const name of ["rabbit", "otter"]) {
     expect(await at((control) => control.find(pinned.id), name)).toMatchObject({
@@ -34,7 +37,18 @@ it("leaves waiting tasks to other nodes, and starts its own again when it has ro
   expect(cluster.starts("rabbit")).toBe(0);
 
   rabbit.setFreeBytes(plenty);
-  for (const { id } of [pinned, ...runs]) await cluster.reaches("otter", id, "SUCCESS");
+  for (const { id } of [pinned, array, ...runs]) await cluster.reaches("otter", id, "SUCCESS");
+});
+
+it("says so if a command fails while its node is short of space", async () => {
+  const { cluster, submit } = await startNotifying(["rabbit"]);
+  const { id } = await submit(0, { ...quiet, environment: environmentOf(5_000, [1], false) });
+  await cluster.reaches("rabbit", id, "RUNNING");
+  cluster.machines.rabbit.setFreeBytes(2 ** 20);
+  expect(await cluster.reaches("rabbit", id, "ERROR")).toMatchObject({
+    cause: "exit-code",
+    reason: expect.stringContaining("short of disk space"),
+  });
 });
 
 it("gives up the room that it keeps", async () => {
