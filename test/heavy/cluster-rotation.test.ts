@@ -104,7 +104,9 @@ test("a member that was away is named, and rejoins with its identity and data", 
     const report = (await doctor(badger)).out;
     return !report.includes("rm node");
   });
-  expect(await createCli(badger.url).blanket("rm", "node", "rabbit")).toMatchObject({ code: 5 });
+  expect(await createCli(badger.url).blanket("rm", "node", "rabbit", "-y")).toMatchObject({
+    code: 5,
+  });
   expect((await statusOf(rabbit)).problems).toEqual([]);
   await badger.kill("SIGTERM");
   badger = await badger.restart(["--join", out.trim()]);
