@@ -59,7 +59,7 @@ def read_log(
 def refuse_losses(id: str, losses: list[Json], **rest: object) -> None:
     """`rest` has what is left of the log, for the error's details."""
     if losses:
-        causes = ", ".join(sorted({loss.get("detail", loss["cause"]) for loss in losses}))
+        causes = ", ".join(sorted({loss.get("detail") or loss["cause"] for loss in losses}))
         message = f"the log of {id} is incomplete ({causes}); `blanket logs` prints what is left"
         raise BlanketError(message, "LOG_INCOMPLETE", {"id": id, "losses": losses} | rest)
 
