@@ -158,5 +158,6 @@ test("a task or schedule with secrets is refused beside a live node of the relea
   ])
     expect(await response.json()).toMatchObject({ code: "FEATURE_UNSUPPORTED" });
   expect((await rabbit.request("POST", "/task/", task)).status).toBe(400);
-  expect(await call(badger, "GET", "/task/")).toEqual([]);
+  // The removal of the task with which the cluster has waited for its voters may be on its way.
+  expect(await call(badger, "GET", "/task/?types=bash_task")).toEqual([]);
 });
