@@ -12,7 +12,8 @@ import { runSimulator } from "../support/simulator.ts";
 
 it.each([
   { mode: "safety", seeds: "40" },
-  { mode: "liveness", seeds: "10" },
+  // No chain of voters grows long enough to be shortened in the seeds 101 to 120.
+  { mode: "liveness", seeds: "10", first: "131" },
   { mode: "schedules", seeds: "10" },
   // The users of seeds 101 to 108 submit too little for every count to be safely above zero.
   { mode: "groups", seeds: "8", first: "130" },
