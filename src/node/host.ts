@@ -65,21 +65,25 @@ export function createHostProbe(
         disk = diskOf(dataDirectory);
         diskReadAt = now;
       }
-      const loopDelayMs = delayOf(delays);
-      if (now - windowFrom > windowMs) {
-        delays.reset();
-        windowFrom = now;
-      }
       return {
         pid: process.pid,
         uptimeSeconds: Math.floor(process.uptime()),
-        // It reads a file, and the vitals of each probe do not need it.
+        // These three are slow to read, and the end of each task asks only for the disk.
         get memory() {
           const { rss, heapUsed } = process.memoryUsage();
           return { rssBytes: rss, heapUsedBytes: heapUsed };
         },
-        loopDelayMs,
-        load: loadavg().map(hundredths),
+        get loopDelayMs() {
+          const loopDelayMs = delayOf(delays);
+          if (now - windowFrom > windowMs) {
+            delays.reset();
+            windowFrom = now;
+          }
+          return loopDelayMs;
+        },
+        get load() {
+          return loadavg().map(hundredths);
+        },
         ...disk,
         ...(networkFileSystem && { networkFileSystem }),
         openFilesMax,

@@ -1,4 +1,4 @@
-import { lstatSync, opendirSync, readFileSync, statSync } from "node:fs";
+import { lstatSync, readdirSync, readFileSync, statSync } from "node:fs";
 
 import { errnoOf } from "../../../core/errors.ts";
 import { isReservedPath } from "../../../core/output/upload-path.ts";
@@ -23,19 +23,13 @@ export function hasOnlyInputs(directory: string): boolean {
   }
 }
 
-/** Stops at the first new entry, so the inputs bound its work. */
+/** Stops at the first new entry. `opendirSync` would cost each task several times as much. */
 function isUntouched(root: string, prefix: string, list?: InputList): boolean {
-  const entries = opendirSync(`${root}/${prefix}`);
-  try {
-    for (let entry = entries.readSync(); entry !== null; entry = entries.readSync()) {
-      const path = prefix + entry.name;
-      if (isReservedPath(path) && !entry.isDirectory()) continue;
-      const input = list?.unchanged(path, lstatSync(`${root}/${path}`));
-      if (input === undefined || input.isRestored) return false;
-      if (entry.isDirectory() && !isUntouched(root, `${path}/`, list)) return false;
-    }
-    return true;
-  } finally {
-    entries.closeSync();
-  }
+  return readdirSync(`${root}/${prefix}`, { withFileTypes: true }).every((entry) => {
+    const path = prefix + entry.name;
+    if (isReservedPath(path) && !entry.isDirectory()) return true;
+    const input = list?.unchanged(path, lstatSync(`${root}/${path}`));
+    if (input === undefined || input.isRestored) return false;
+    return !entry.isDirectory() || isUntouched(root, `${path}/`, list);
+  });
 }
