@@ -65,6 +65,11 @@ export function createHostProbe(
         disk = diskOf(dataDirectory);
         diskReadAt = now;
       }
+      const ofWindow = now - windowFrom > windowMs ? delayOf(delays) : undefined;
+      if (ofWindow !== undefined) {
+        delays.reset();
+        windowFrom = now;
+      }
       return {
         pid: process.pid,
         uptimeSeconds: Math.floor(process.uptime()),
@@ -74,12 +79,7 @@ export function createHostProbe(
           return { rssBytes: rss, heapUsedBytes: heapUsed };
         },
         get loopDelayMs() {
-          const loopDelayMs = delayOf(delays);
-          if (now - windowFrom > windowMs) {
-            delays.reset();
-            windowFrom = now;
-          }
-          return loopDelayMs;
+          return ofWindow ?? delayOf(delays);
         },
         get load() {
           return loadavg().map(hundredths);
