@@ -26,7 +26,10 @@ test("the tutorial works from top to bottom", { timeout: 180_000 }, async () => 
   const cluster = steps.findIndex(({ section }) => section === "3. Add two nodes");
   await follow(shell, steps.slice(0, cluster));
   expect(await shell.run("blanket logs first")).toBe("3\n");
-  await follow(shell, steps.slice(cluster, -1));
+  const workflow = steps.findIndex(({ section }) => section === "4. Turn the job into a workflow");
+  await follow(shell, steps.slice(cluster, workflow));
+  await untilVoters(shell);
+  await follow(shell, steps.slice(workflow, -1));
 
   expect(await shell.run("blanket ps -a")).toContain("first");
   expect(await shell.run("blanket show first")).toContain("rabbit");
@@ -37,6 +40,17 @@ test("the tutorial works from top to bottom", { timeout: 180_000 }, async () => 
   await shell.run(steps.at(-1)?.commands ?? "");
   await eventually("no process is left", () => processesWith(home).length === 0);
 });
+
+/** A reader takes longer than new nodes need to vote. Until then, only rabbit stores a plan. */
+async function untilVoters(shell) {
+  const id = (await shell.run("blanket run -q -t nobody -- true")).trim();
+  await eventually(
+    "a task has three voters",
+    async () => JSON.parse(await shell.run(`blanket show ${id} --json`)).voters.length === 3,
+    60_000,
+  );
+  await shell.run(`blanket rm ${id}`);
+}
 
 async function openShell(home: string) {
   const ports = new Set<number>();
