@@ -121,7 +121,7 @@ const Status = Type.Object(
       Type.Object(
         {
           seconds: Type.Number({
-            description: "The lowest value of the live nodes, which applies.",
+            description: "The lowest value of the nodes that are up or restarting, which applies.",
           }),
           differing: Type.Immutable(
             Type.Array(Type.String(), { description: "Live nodes with a higher value, or none." }),
@@ -130,7 +130,7 @@ const Status = Type.Object(
             Type.Array(Type.String(), { description: "Members whose last release is too old." }),
           ),
         },
-        { description: "Set if a live node has the setting `timeout_max`." },
+        { description: "Set if a node has the setting `timeout_max`." },
       ),
     ),
     isolation: Type.Optional(

@@ -8,6 +8,8 @@ export const clusterLimits = {
   clusterSecretsMax: 16,
   /** A rotation waits until a missing member has been away this long: enough for a restart. */
   rotationGraceMs: 5_000,
+  /** A node's limits and GPU tasks still count for this long without it: enough for a reboot. */
+  briefAbsenceMsMax: 10 * 60_000,
   /** Time for all live members to confirm a step of a rotation. A dead one is detected in 30 s. */
   rotationStepMsMax: 40_000,
   /** Timeout of a keyring exchange, which syncs a file and its directory. */

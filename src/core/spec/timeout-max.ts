@@ -74,9 +74,9 @@ export function limitReached(spec: Limited, timeoutMs: number): string | undefin
 
 /** The setting in a cluster, as the node's status has it. */
 export interface TimeoutMaxStatus {
-  /** The lowest value of the live nodes, which is the one that applies. */
+  /** The lowest value of the nodes that are up or restarting, which is the one that applies. */
   readonly seconds: number;
-  /** The live nodes with a higher value, or none. */
+  /** Those with a higher value, or none. */
   readonly differing: readonly string[];
   /** The members that last ran a release which is too old for this cluster. */
   readonly older: readonly string[];

@@ -35,6 +35,8 @@ export interface Session {
   isLeaving: boolean;
   /** The node has joined but not finished its first sync, so an unknown task may exist. */
   isSyncing: boolean;
+  /** Since this start, the node has once had all the records of a peer. */
+  hasMatchedPeer?: boolean;
   /** Recovery has accounted for every attempt that may have been running. */
   isRecovered: boolean;
   /** The epoch of `Isolation` that is on disk. */

@@ -1,3 +1,4 @@
+import { compareData } from "../../core/compare.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import {
@@ -9,16 +10,18 @@ import {
 } from "../../core/placement/fair-share.ts";
 import type { CompareShares } from "../../core/placement/ready-queue.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
+import { quorum } from "../../core/register/value.ts";
 import { gpuThousandthsOf } from "../../core/resources/resources.ts";
 import type { Needs } from "../../core/spec/needs.ts";
 import { addCount } from "../../core/stats/histogram.ts";
-import type { EngineOptions } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 
 interface FairShareDeps {
+  readonly ports: Pick<EnginePorts, "clock">;
   readonly options: EngineOptions;
   readonly replica: Replica;
   readonly members: Members;
@@ -32,6 +35,8 @@ export interface FairShare {
   readonly compare: CompareShares;
   /** The thousandths of GPUs that count toward the owner's cap. */
   gpusOf(owner: string): number;
+  /** The unreachable nodes that have some of those. */
+  absentHoldersOf(owner: string): readonly NodeId[];
   /** Call this when a worker may have become busy or free. */
   recount(): void;
   /** Call this when this node proposes a claim. */
@@ -43,16 +48,31 @@ const newTally = () => ({
   lastTurn: new Map<string, number>(),
 });
 type Tally = ReturnType<typeof newTally>;
-type Tallies = Tally & { readonly within: Map<string, Tally>; readonly gpus: Map<string, number> };
+interface Tallies extends Tally {
+  readonly within: Map<string, Tally>;
+  readonly gpus: Map<string, number>;
+  readonly absentHolders: Map<string, Set<NodeId>>;
+  /** When a claim ceases to count toward a cap, unless a node returns (monotonic). */
+  validUntil: number;
+}
 
 export function createFairShare(deps: FairShareDeps): FairShare {
-  const { options, replica } = deps;
-  const all: Tallies = { ...newTally(), within: new Map(), gpus: new Map() };
+  const { ports, options, replica, members } = deps;
+  const all: Tallies = {
+    ...newTally(),
+    within: new Map(),
+    gpus: new Map(),
+    absentHolders: new Map(),
+    validUntil: Infinity,
+  };
   let turns = 0;
   let counted: Tallies | undefined;
-  const shares = () =>
-    options.fairShare === false ? undefined : (counted ??= countRunning(deps, all));
   const recount = () => (counted = undefined);
+  function tallies(): Tallies {
+    if (all.validUntil < Infinity && all.validUntil <= ports.clock.monotonic()) recount();
+    return (counted ??= countRunning(deps, all));
+  }
+  const shares = () => (options.fairShare === false ? undefined : tallies());
   function tookTurn(owner: string, bottleneck: string | undefined): void {
     turns += 1;
     for (const { lastTurn } of talliesFor(all, bottleneck)) {
@@ -70,9 +90,11 @@ export function createFairShare(deps: FairShareDeps): FairShare {
     if (isClaim) tookTurn(replica.rows.ownerOf(record), bottleneckOf(spec));
     else if (before?.decided.value.phase === "CLAIMED") recount();
   });
+  members.onChange(recount);
   return {
     shares,
-    gpusOf: (owner) => (counted ??= countRunning(deps, all)).gpus.get(owner) ?? 0,
+    gpusOf: (owner) => tallies().gpus.get(owner) ?? 0,
+    absentHoldersOf: (owner) => [...(tallies().absentHolders.get(owner) ?? [])],
     compare(a, b) {
       if (a.needs.preemptible !== b.needs.preemptible) return comparePreemptible(a, b);
       const isEqual =
@@ -101,10 +123,27 @@ function tallyOf({ within }: Tallies, bottleneck: string): Tally {
   return tally;
 }
 
-/** Such a claim of another node may never end, and would use up its owner's cap for good. */
-function isStranded({ members }: FairShareDeps, record: TaskRecord, node?: NodeId): boolean {
-  if (node === undefined) return false;
-  return !members.isAlive(node) || members.whyUndecided(votersOf(record)) !== undefined;
+/**
+ * How much longer another node's claim counts toward the cap. If that node or a quorum of the voters
+ * stays away, the claim may never end, and would use up its owner's cap for good.
+ */
+function countsForMs({ members }: FairShareDeps, record: TaskRecord, node: NodeId): number {
+  const voters = votersOf(record);
+  const longestFirst = voters.map(members.expectedForMs).toSorted((a, b) => compareData(b, a));
+  return Math.min(members.expectedForMs(node), longestFirst[quorum(voters.length) - 1] ?? 0);
+}
+
+/** `node` is undefined for an attempt of this node. */
+function countCapped(deps: FairShareDeps, all: Tallies, record: TaskRecord, node?: NodeId): void {
+  const amount = cappedGpusOf(deps, record.decided.spec);
+  if (amount === 0) return;
+  const forMs = node === undefined ? Infinity : countsForMs(deps, record, node);
+  if (forMs === 0) return;
+  const owner = deps.replica.rows.ownerOf(record);
+  addCount(all.gpus, owner, amount);
+  all.validUntil = Math.min(all.validUntil, deps.ports.clock.monotonic() + forMs);
+  if (node === undefined || deps.members.isAlive(node)) return;
+  all.absentHolders.set(owner, (all.absentHolders.get(owner) ?? new Set()).add(node));
 }
 
 /** This node's workers know of its claims and ends before the records do. */
@@ -120,11 +159,12 @@ function countRunning(deps: FairShareDeps, all: Tallies): Tallies {
     const gpus = gpuBottleneckOf(spec);
     if (bottleneck !== gpus) addCount(tallyOf(all, bottleneck).running, owner, 1);
     addCount(tallyOf(all, gpus).running, owner, gpuThousandthsOf(spec.resources));
-    const capped = cappedGpusOf(deps, spec);
-    if (capped > 0 && !isStranded(deps, record, node)) addCount(all.gpus, owner, capped);
+    countCapped(deps, all, record, node);
   }
   for (const { running } of [all, ...all.within.values()]) running.clear();
   all.gpus.clear();
+  all.absentHolders.clear();
+  all.validUntil = Infinity;
   for (const row of rows.bucket("claimed")) {
     const isElsewhere = row.node !== undefined && row.node !== options.nodeId;
     if (isElsewhere && !row.record?.forced) count(rows.ownerOf(row), row.record, row.node);

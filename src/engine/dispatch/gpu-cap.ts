@@ -1,9 +1,11 @@
+import { formatDuration } from "../../core/duration.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { withinCap } from "../../core/placement/gpu-cap.ts";
 import type { ReadyQueues, WaitingTask } from "../../core/placement/ready-queue.ts";
 import { amountText, gpuThousandthsOf, wholeGpu } from "../../core/resources/resources.ts";
 import type { Needs } from "../../core/spec/needs.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import { type GpuCapDeps, gpuCapOf } from "../membership/gpu-cap.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -11,6 +13,7 @@ import { cappedGpusOf, type FairShare } from "./fair-share.ts";
 
 interface CapDeps extends GpuCapDeps {
   readonly ports: EnginePorts;
+  readonly session: Session;
   readonly replica: Replica;
   readonly runs: Runs;
   readonly fairShare: FairShare;
@@ -51,6 +54,8 @@ export interface GpuCap {
 const pauseMs = 250;
 const settleMs = 2_000;
 const stuckAfterMs = 3_000;
+/** A sync that keeps failing must not idle the node's cards for good. */
+const catchUpMsMax = 30_000;
 
 export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap {
   const { clock } = deps.ports;
@@ -100,12 +105,19 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
 }
 
 function createPauses(
-  { ports: { clock }, members }: CapDeps,
+  { ports: { clock }, members, session }: CapDeps,
   applies: GpuCap["applies"],
 ): Pick<GpuCap, "pause" | "queued" | "isPaused" | "takeRetryMs"> {
   const [ofOwners, ofTasks] = [new Map<string, number>(), new WeakMap<WaitingTask, number>()];
   const isContested = (needs: Needs): boolean => applies(needs) && !members.isAlone();
   let retryMs: number | undefined;
+  let catchUpEndsAt: number | undefined;
+  /** A node that has just started does not know which tasks began while it was down. */
+  function catchUpPauseEnd(): number {
+    if (session.hasMatchedPeer || members.others().length === 0) return 0;
+    catchUpEndsAt ??= clock.monotonic() + catchUpMsMax;
+    return Math.min(catchUpEndsAt, clock.monotonic() + pauseMs);
+  }
   return {
     pause({ owner, needs }) {
       if (isContested(needs)) ofOwners.set(owner, clock.monotonic() + pauseMs);
@@ -115,7 +127,11 @@ function createPauses(
     },
     isPaused(task) {
       if (!applies(task.needs)) return false;
-      const until = Math.max(ofOwners.get(task.owner) ?? 0, ofTasks.get(task) ?? 0);
+      const until = Math.max(
+        ofOwners.get(task.owner) ?? 0,
+        ofTasks.get(task) ?? 0,
+        catchUpPauseEnd(),
+      );
       const leftMs = Math.ceil(until - clock.monotonic());
       if (leftMs > 0) retryMs = Math.min(retryMs ?? leftMs, leftMs);
       else ofOwners.delete(task.owner);
@@ -165,7 +181,17 @@ function describe(deps: CapDeps, task: Owned): string {
   const cap = `gpus_per_owner is ${capOf(deps) / wholeGpu}`;
   if (needed > capOf(deps)) return `needs ${gpusText(needed)}, but ${cap}`;
   if (!isOver(deps, task)) return `${task.owner}'s earlier tasks come first, because ${cap}`;
-  return `${task.owner} holds ${gpusText(held)}, and ${cap}`;
+  return `${task.owner} holds ${gpusText(held)}, and ${cap}${absenceText(deps, task.owner)}`;
+}
+
+/** Names the absent node whose tasks cease to count first. */
+function absenceText({ members, fairShare }: CapDeps, owner: string): string {
+  const [node] = fairShare
+    .absentHoldersOf(owner)
+    .toSorted((a, b) => members.expectedForMs(a) - members.expectedForMs(b));
+  if (node === undefined) return "";
+  const left = formatDuration(members.expectedForMs(node));
+  return `; this includes tasks on ${members.nameOf(node)}, which is unreachable, for another ${left}`;
 }
 
 function gpusText(thousandths: number): string {

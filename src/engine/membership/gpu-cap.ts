@@ -6,9 +6,9 @@ export interface GpuCapDeps {
   readonly members: Members;
 }
 
-/** The lowest `gpus_per_owner` of the live nodes, so it also binds a node without the key. */
+/** The lowest `gpus_per_owner` of all nodes that are up or restarting. It binds the others too. */
 export function gpuCapOf({ options, members }: GpuCapDeps): number | undefined {
-  const others = members.others().map((id) => members.find(id)?.member.gpusPerOwner);
+  const others = members.expected().map(({ member }) => member.gpusPerOwner);
   const caps = [options.gpusPerOwner, ...others].filter((cap) => cap !== undefined);
   return caps.length === 0 ? undefined : Math.min(...caps);
 }

@@ -1,4 +1,5 @@
 import type { Hash, NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import { agreesOnMembers } from "../../core/membership/contact.ts";
 import { shortNodeId } from "../../core/membership/member.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
@@ -36,6 +37,10 @@ export interface Members extends VoterChoice {
   isAlive(id: NodeId): boolean;
   /** How long the node has been unreachable; undefined if it is alive. */
   awayMs(id: NodeId): number | undefined;
+  /** How much longer the node's absence counts as a restart. Infinity if alive, and 0 if removed. */
+  expectedForMs(id: NodeId): number;
+  /** The other members that are alive, or whose absence still counts as a restart. */
+  expected(): readonly SeenMember[];
   isRetired(id: NodeId): boolean;
   /** Whether the node, which may be this one, is being evacuated or is temporary. */
   isLeaving(id: NodeId): boolean;
@@ -113,6 +118,8 @@ interface State {
   readonly view: MemberView;
   /** By needs. Any change to a member replaces the list that is the key. */
   readonly eligible: WeakMap<readonly SeenMember[], Map<string, readonly NodeId[]>>;
+  /** Likewise. Until the next change, time can only take members out of this list. */
+  readonly expected: WeakMap<readonly SeenMember[], readonly SeenMember[]>;
 }
 
 export function createMembers(deps: MembersDeps): Members {
@@ -122,6 +129,7 @@ export function createMembers(deps: MembersDeps): Members {
     startedAt: clock.monotonic(),
     view: createMemberView(() => deps.membership()),
     eligible: new WeakMap(),
+    expected: new WeakMap(),
   };
   const firstOfAll = (): NodeId | undefined =>
     areAllAlive(state) ? currentMembers(state).toSorted()[0] : undefined;
@@ -135,6 +143,8 @@ export function createMembers(deps: MembersDeps): Members {
     isAlone: () => present(state).every(({ member }) => member.id === self),
     isAlive: (id) => isNodeAlive(state, id),
     awayMs: (id) => awayMs(state, id),
+    expectedForMs: (id) => expectedForMs(state, id),
+    expected: () => expected(state),
     isRetired: (id) => known(state).get(id)?.status === "retired",
     isLeaving: (id) => known(state).get(id)?.member.leaving === true,
     sleeps: state.view.sleeps,
@@ -197,6 +207,20 @@ function awayMs(state: State, id: NodeId): number | undefined {
   if (isNodeAlive(state, id)) return undefined;
   // An unknown node has been unreachable at least since this node started.
   return state.deps.clock.monotonic() - (known(state).get(id)?.statusSince ?? state.startedAt);
+}
+
+function expectedForMs(state: State, id: NodeId): number {
+  if (known(state).get(id)?.status === "retired") return 0;
+  return Math.max(0, limits.briefAbsenceMsMax - (awayMs(state, id) ?? -Infinity));
+}
+
+function expected(state: State): readonly SeenMember[] {
+  const key = present(state);
+  const members = (state.expected.get(key) ?? all(state)).filter(
+    ({ member: { id } }) => id !== state.deps.self && expectedForMs(state, id) > 0,
+  );
+  state.expected.set(key, members);
+  return members;
 }
 
 function areAllAlive(state: State): boolean {

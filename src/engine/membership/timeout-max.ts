@@ -8,20 +8,20 @@ export interface TimeoutMaxDeps {
   readonly members: Members;
 }
 
-function liveNodes({ options, members }: TimeoutMaxDeps) {
-  return [options, ...members.others().flatMap((id) => members.find(id)?.member ?? [])];
+function expectedNodes({ options, members }: TimeoutMaxDeps) {
+  return [options, ...members.expected().map(({ member }) => member)];
 }
 
-/** The lowest `timeout_max` of the live nodes, so it also binds a node without the key. */
+/** The lowest `timeout_max` of all nodes that are up or restarting. It binds the others too. */
 export function timeoutMaxOf(deps: TimeoutMaxDeps): number | undefined {
-  const values = liveNodes(deps).flatMap(({ timeoutMsMax }) => timeoutMsMax ?? []);
+  const values = expectedNodes(deps).flatMap(({ timeoutMsMax }) => timeoutMsMax ?? []);
   return values.length === 0 ? undefined : Math.min(...values);
 }
 
 export function timeoutMaxStatus(deps: TimeoutMaxDeps): TimeoutMaxStatus | undefined {
   const limitMs = timeoutMaxOf(deps);
   if (limitMs === undefined) return undefined;
-  const differing = liveNodes(deps)
+  const differing = expectedNodes(deps)
     .filter((node) => !("temporary" in node && node.temporary))
     .filter(({ timeoutMsMax }) => timeoutMsMax !== limitMs)
     .map(({ name }) => name);

@@ -133,6 +133,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
       // A difference that survives a complete sync cannot be fixed by another: the record is too
       // large to send in full, or only one of the nodes could delete it.
       if (root === deps.trie.root() || state.syncedRoots.get(peer) === rootsWith(deps, root)) {
+        deps.session.hasMatchedPeer = true;
         state.lastEqualAt.set(peer, clock.monotonic());
         state.syncedEvent.set(peer, told);
         state.differingSince.delete(peer);
@@ -264,6 +265,7 @@ function rootsWith({ trie }: AntiEntropyDeps, root: string | undefined): string 
 
 /** Any remaining difference arose after the sync began, even if the digests never match. */
 function recordSync(state: State, peer: NodeId, startedAt: number, event: Vitals["told"]): void {
+  state.deps.session.hasMatchedPeer = true;
   state.failedPeer = undefined;
   state.syncedEvent.set(peer, event);
   state.lastEqualAt.set(peer, Math.max(startedAt, state.lastEqualAt.get(peer) ?? startedAt));

@@ -55,7 +55,7 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   readonly refusedNodes?: readonly RefusedNode[];
   /** The nodes on which a task can get around the limits of its token, if any token has limits. */
   readonly unconfined?: readonly string[];
-  /** Absent if no live node has `timeout_max`. */
+  /** Absent if no node has `timeout_max`. */
   readonly timeoutMax?: TimeoutMaxStatus;
   /** Absent if no member has accounts. */
   readonly isolation?: IsolationStatus;

@@ -100,15 +100,6 @@ describe("gpus_per_owner", () => {
     expect(runsOf("long")).toHaveLength(1);
   });
 
-  it("does not count a task on a dead node", async () => {
-    const { job, ended, started, machines, pass } = await start(trio, capped);
-    await job("long", { ...gpus(1), tags: ["otter"], onLost: "hold" });
-    await started("long");
-    await pass(1_000);
-    machines.otter.cutPower();
-    expect((await ended(await job("a", gpus(2)))).state).toBe("SUCCESS");
-  });
-
   it("does not let two gangs on different nodes each reserve half of it", async () => {
     const node = (...tags) => ({ ...capped, ...cards(1), slots: 1, tags });
     const { ask, pass, reaches } = await startVirtualCluster({
