@@ -17,9 +17,10 @@ export interface BenchContext {
   readonly against?: string | undefined;
   /** Numbers of nodes or items that replace a benchmark's own. */
   readonly sizes?: readonly number[] | undefined;
-  /** The values of `--trace` and `--cluster`. */
+  /** The values of `--trace`, `--cluster` and `--timeouts`. */
   readonly trace?: string | undefined;
   readonly cluster?: string | undefined;
+  readonly timeouts?: boolean | undefined;
   /** Write the plot, if the benchmark has one, to docs/images/. */
   readonly plot?: boolean;
   /** Reports progress on stderr. */

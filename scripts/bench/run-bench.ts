@@ -33,6 +33,7 @@ function readFlags() {
         sizes: { type: "string" },
         trace: { type: "string" },
         cluster: { type: "string" },
+        timeouts: { type: "boolean" },
       },
     }).values;
   } catch (error) {
@@ -54,9 +55,9 @@ function contextOf(flags: ReturnType<typeof readFlags>): BenchContext {
   if (against !== undefined && !existsSync(join(against, "dist"))) {
     exitWithUsage(`--against: ${against} has no build. Run \`npm run build\` there.`);
   }
-  const { trace, cluster } = flags;
-  if ((trace ?? cluster) !== undefined && flags.only !== "trace") {
-    exitWithUsage("--trace and --cluster need --only trace.");
+  const { trace, cluster, timeouts } = flags;
+  if ((trace ?? cluster ?? timeouts) !== undefined && flags.only !== "trace") {
+    exitWithUsage("--trace, --cluster and --timeouts need --only trace.");
   }
   return {
     quick: flags.quick,
@@ -65,6 +66,7 @@ function contextOf(flags: ReturnType<typeof readFlags>): BenchContext {
     sizes,
     trace,
     cluster,
+    timeouts,
     say: (sentence) => void process.stderr.write(`  ${sentence}\n`),
   };
 }

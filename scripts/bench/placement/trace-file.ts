@@ -3,10 +3,16 @@ import { BlanketError } from "../../../src/core/errors.ts";
 import { readTable } from "../../../src/core/group/item-table.ts";
 import { decodeItemText } from "../../../src/core/group/item-text.ts";
 import { BadInput } from "../figure.ts";
-import { type Job, likelyTimeoutMs, type Shape } from "./jobs.ts";
+import type { Job, Shape } from "./jobs.ts";
 
 const required = ["submitted_s", "runs_s", "gpus"];
-const known = new Set([...required, "owner", "timeout_s"]);
+const known = new Set([...required, "nodes", "preemptible", "owner", "timeout_s"]);
+
+const truthValues = new Map([
+  ["true", true],
+  ["false", false],
+  ["", false],
+]);
 
 /** Unix time in seconds is below this, and in milliseconds above it. */
 const secondsMax = 1e11;
@@ -70,15 +76,21 @@ function readJob(cells: ReadonlyMap<string, string>, where: string, shape: Shape
     }
     return Math.round(1_000 * seconds);
   }
+  function countIn(column: string, most: number, whose: string): number {
+    const count = numberIn(column);
+    if (!Number.isInteger(count) || count < 1)
+      throw invalid(column, "write a whole number from 1 on");
+    if (count <= most) return count;
+    throw invalid(column, `${whose} has only ${most}, so pass a larger --cluster`);
+  }
   const submittedMs = millisecondsIn("submitted_s");
   const runMs = millisecondsIn("runs_s");
-  const gpus = numberIn("gpus");
-  if (!Number.isInteger(gpus) || gpus < 1) throw invalid("gpus", "write a whole number from 1 on");
-  if (gpus > shape.gpusPerNode) {
-    throw invalid("gpus", `a node has only ${shape.gpusPerNode}, so pass a larger --cluster`);
-  }
-  let timeoutMs = cells.has("timeout_s") ? Infinity : likelyTimeoutMs(runMs);
-  if (cells.get("timeout_s")) timeoutMs = millisecondsIn("timeout_s");
+  const gpus = countIn("gpus", shape.gpusPerNode, "a node");
+  const nodes = cells.get("nodes") ? countIn("nodes", shape.nodes, "the cluster") : 1;
+  const isPreemptible = truthValues.get(cells.get("preemptible")?.toLowerCase() ?? "");
+  if (isPreemptible === undefined) throw invalid("preemptible", "write true or false");
+  const timeoutMs = cells.get("timeout_s") ? millisecondsIn("timeout_s") : Infinity;
   if (timeoutMs < runMs) throw invalid("timeout_s", "write at least runs_s, or leave it empty");
-  return { submittedMs, runMs, gpus, timeoutMs, owner: cells.get("owner") ?? "" };
+  const owner = cells.get("owner") ?? "";
+  return { submittedMs, runMs, gpus, nodes, isPreemptible, timeoutMs, owner };
 }

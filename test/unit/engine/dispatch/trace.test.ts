@@ -5,7 +5,7 @@
  */
 import { expect, it } from "vitest";
 
-import { type Job, seededJobs } from "../../../../scripts/bench/placement/jobs.ts";
+import { type Job, seededJobs, withTimeout } from "../../../../scripts/bench/placement/jobs.ts";
 import { replay, type Wait } from "../../../../scripts/bench/placement/replay.ts";
 import { mean } from "../../../../scripts/bench/statistics.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
@@ -60,7 +60,9 @@ const meanWaitOf = (waits: readonly Wait[], gpus: number): number =>
   mean(waits.filter(({ job }) => job.gpus === gpus).map(({ waitMs }) => waitMs));
 
 it("makes the jobs of a trace wait about as long as in its replay", async () => {
-  const jobs = spedUp(seededJobs(200, shape));
+  // The engines' jobs save no checkpoints, so a preempted one would take longer than in the replay.
+  const ordinary = seededJobs(230, shape).filter((job) => !job.isPreemptible && job.nodes === 1);
+  const jobs = spedUp(ordinary.map(withTimeout));
   const planned = replay(jobs, shape).waits;
   const actual = await runOnEngines(jobs);
   const plannedMs = new Map(planned.map(({ job, waitMs }) => [job, waitMs]));
