@@ -60,6 +60,8 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
   ],
 
   disasters: ["recover"],
+
+  lab: [],
 };
 
 /** The required counts that are missing from the simulator's output. */

@@ -3,6 +3,7 @@ import { createFaults } from "./faults/faults.ts";
 import { loseMajority } from "./faults/machine-faults.ts";
 import { isolateWaitingRun } from "./faults/run-voters.ts";
 import { Finding } from "./judge/finding.ts";
+import { createLab, runLab } from "./lab/lab.ts";
 import { comeToRest, listed } from "./rest.ts";
 import { passTime } from "./turns.ts";
 import { cleanupTypes, pooledTypes, type SimType, simTypes } from "./types.ts";
@@ -30,6 +31,7 @@ import { additionsOf, createWorld, type World } from "./world.ts";
  * - `directories`: as `liveness`, with tasks whose directory only some machines have, and then
  *   a temporary node
  * - `disasters`: as `groups` and `pools`, until a majority loses its disks and `recover` is run
+ * - `lab`: owners compete for the GPUs of unequal machines, and daemons restart
  */
 export type Mode =
   | "safety"
@@ -40,7 +42,8 @@ export type Mode =
   | "cleanups"
   | "pools"
   | "directories"
-  | "disasters";
+  | "disasters"
+  | "lab";
 
 /** What came of one seed. */
 export interface Life {
@@ -102,6 +105,10 @@ const installed: Partial<Record<Mode, readonly SimType[]>> = {
 
 /** Lives through one seed. */
 export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Life> {
+  if (mode === "lab") {
+    const lab = createLab(seed, isTraced);
+    return witness(lab.world, () => runLab(lab));
+  }
   const plainTypes = typesOf[mode];
   const moreTypes = installed[mode] ?? plainTypes;
   const world = createWorld(seed, isTraced, undefined, moreTypes, additionsOf(seed));

@@ -1,10 +1,7 @@
 import { isTooOld } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import type { TemporarySettings } from "../../src/core/membership/temporary.ts";
-import { isShortened } from "../../src/core/record/chain.ts";
-import type { TaskRecord } from "../../src/core/record/record.ts";
-import { isAlwaysRun } from "../../src/core/schedule/always.ts";
-import { permitRule } from "../../src/core/task/permit-rule.ts";
+import type { Capacity } from "../../src/core/resources/room.ts";
 import { createCrontabDriver } from "../../src/engine/drivers/crontab-driver.ts";
 import type { StoreOperation } from "../../src/ports/store.ts";
 import { createFakeAccounts } from "../doubles/accounts.ts";
@@ -14,15 +11,12 @@ import { keySpace, type Cluster, type History } from "./cluster.ts";
 import { watchCheckpoints } from "./faults/cramped.ts";
 import { createDisturbances } from "./faults/disturbances.ts";
 import { beginning } from "./host/host-clock.ts";
-import { createMachine, type Machine, type MachineWatch } from "./host/machine.ts";
-import { savedBy, statePath } from "./host/program.ts";
+import { createMachine, type Machine } from "./host/machine.ts";
 import { hasDirectory } from "./host/sim-directories.ts";
 import { createSimPower } from "./host/sim-power.ts";
-import { largeBytes, createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
+import { createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
 import { throughBytes } from "./host/through-bytes.ts";
-import { Finding } from "./judge/finding.ts";
 import { createJudge, type Judge } from "./judge/judge.ts";
-import { wasPreempted } from "./judge/preemption-rules.ts";
 import { transferFault } from "./judge/transfer-rules.ts";
 import { createPacketWatch } from "./judge/wake-rule.ts";
 import { createSimNetwork, type SimNetwork } from "./network/sim-network.ts";
@@ -31,7 +25,7 @@ import { createVoices, plainVoices } from "./network/voice.ts";
 import { createWeather, type Weather } from "./network/weather.ts";
 import { createTrace, type Trace } from "./trace.ts";
 import { type SimType, simTypes } from "./types.ts";
-import { output } from "./workflows.ts";
+import { watchOf } from "./watch.ts";
 
 /** One seed's machines, what lies between them, who uses them, and who watches. */
 export interface World extends Cluster {
@@ -75,7 +69,7 @@ export interface World extends Cluster {
 }
 
 /**
- * A cluster made to order: so many machines, all alike and with good clocks. What needs the tag
+ * A cluster made to order: so many machines with good clocks. What needs the tag
  * `n2` runs on the machine `n2` alone.
  */
 export interface Plan {
@@ -85,6 +79,9 @@ export interface Plan {
   /** Whether they have the channel `ops`. */
   readonly hasChannel?: boolean;
   readonly chainEpochsMax?: number;
+  /** By the name of the machine, if they are not alike. */
+  readonly capacities?: Readonly<Record<string, Capacity>>;
+  readonly gpusPerOwner?: number | undefined;
 }
 
 const ops = { kind: "webhook", url: "http://127.0.0.1/", format: "json" } as const;
@@ -153,7 +150,7 @@ export function createWorld(
         seeds: (self) => (isFounder(self) ? [] : seedsOf(self).map(network.addressOf)),
         asStored,
         accounts: createFakeAccounts(undefined, (path) => hasDirectory(name, path)),
-        gpusPerOwner: additions.gpusPerOwner,
+        gpusPerOwner: (plan ?? additions).gpusPerOwner,
         drivers: (_clock, runner) => [createCrontabDriver(runner, "user")],
         wrapFiles: watchCheckpoints(judge, trace, name, additions.hasPreemption),
         transfers: additions.hasLargeUploads
@@ -251,7 +248,7 @@ function equipmentOf(
   const slots = plan?.slots ?? 1 + chance.below(3);
   // A machine with one slot is empty after each task, so no large task would starve.
   if (hasContest && slots > 1) types.push("contested");
-  return { types, tags, slots };
+  return { types, tags, slots, capacity: plan?.capacities?.[name] };
 }
 
 function refusalWatchOf(judge: Judge) {
@@ -304,97 +301,5 @@ function createFounding(machines: readonly Machine[]): (self: NodeId) => boolean
     const founds = decided.get(self) ?? (self.startsWith("n1.") && !isLeft());
     decided.set(self, founds);
     return founds;
-  };
-}
-
-/** The kinds of tasks whose starts are counted separately. */
-function kindsOf(record: TaskRecord | undefined): readonly string[] {
-  if (record === undefined) return [];
-  const { spec } = record.decided;
-  return [
-    ...(spec.member?.pack ? ["pack"] : []),
-    ...(spec.owner === "bob" || spec.owner === "cy" ? ["task of another owner"] : []),
-    ...(spec.account ? ["task of a person"] : []),
-    ...(spec.cwd ? [spec.environment["HERE"] ? "task of --here" : "task with a cwd"] : []),
-    ...(isAlwaysRun(spec) ? ["@always run"] : []),
-  ];
-}
-
-/** The counts to which the preemption of this task adds. */
-function preemptionCounts(record: TaskRecord | undefined): readonly string[] {
-  if (record === undefined) return [];
-  const { spec, value } = record.decided;
-  return [
-    "preempted",
-    ...(record.preemption?.drain ? ["preempted by a drain"] : []),
-    ...(spec.member ? ["preempted in a group"] : []),
-    ...(permitRule(spec) ? ["preempted in a pool"] : []),
-    ...(spec.retry.attempts > 1 ? ["preempted with retries"] : []),
-    ...(value.stop ? ["preempted and cancelled"] : []),
-  ];
-}
-
-/** Tells the judge, and the trace, what happens to a machine that is there by then. */
-function watchOf(
-  judge: Judge,
-  trace: Trace,
-  machine: () => Machine,
-  hasLargeFiles: boolean,
-): MachineWatch {
-  function count(what: string, more: () => string): void {
-    trace.count(machine().name, what, more);
-  }
-
-  function isLastPreempted(id: string): boolean {
-    return judge.tasks.of(id).runs.slice(-1).some(wasPreempted);
-  }
-
-  return {
-    started(request) {
-      count("command starts", () => `${request.id}/${request.attempt}`);
-      if (request.sparesDescendants) count("crontab job starts", () => request.id);
-      for (const kind of kindsOf(machine().disk().get("task", request.id)))
-        count(`${kind} starts`, () => request.id);
-      if ("OUTPUT" in request.environment) {
-        // Blank lines make no items.
-        const padding = hasLargeFiles ? "\n".repeat(largeBytes) : "";
-        if (hasLargeFiles) count("large output", () => request.id);
-        machine()
-          .files()
-          .write(request.id, output.path, output.content + padding);
-      }
-      if (isLastPreempted(request.id)) count("start after a preemption", () => request.id);
-      judge.started(machine(), request);
-      if ("SAVES" in request.environment) {
-        const files = machine().files();
-        if (statePath in files.contents(request.id))
-          count("start from saved paths", () => request.id);
-        files.write(request.id, ...savedBy(request));
-      }
-      if (judge.tasks.of(request.id).runs.at(-1).isAfterQuorum)
-        count("start after a lost quorum", () => request.id);
-    },
-    ended(request, end) {
-      count("command ends", () => {
-        const how = end === undefined ? "cut" : `${end.cause} ${end.exitCode ?? end.signal}`;
-        return `${request.id}/${request.attempt} ${how}`;
-      });
-      judge.ended(machine(), request, end);
-      if (!isLastPreempted(request.id)) return;
-      for (const what of preemptionCounts(machine().disk().get("task", request.id)))
-        count(what, () => request.id);
-    },
-    synced(operations) {
-      count("batch synced", () =>
-        operations.map(({ kind, table, key }) => `${kind} ${table}/${key}`).join(),
-      );
-      for (const { table, key, value } of operations) {
-        if (table === "task" && value && isShortened(value.chain)) count("short chain", () => key);
-      }
-      judge.synced(machine(), operations);
-    },
-    crashed(error) {
-      judge.find(new Finding("crash", `${machine().name} crashes: ${String(error)}`, error));
-    },
   };
 }

@@ -37,6 +37,7 @@ export const usage = `Simulate clusters in virtual time and check Blanket's guar
                 gangs: as liveness, with gangs that compete for nodes
                 directories: as liveness, with tasks of --cwd and --here
                 disasters: groups and pools, until most disks are lost; then recover
+                lab: owners compete for the GPUs of unequal nodes, and daemons restart
   --trace       print every event
   --bug NAME    plant a flaw before the run (names below)
   --story NAME  run a scripted scenario from test/sim/stories instead of random faults
@@ -97,6 +98,7 @@ const modes = [
   "cleanups",
   "directories",
   "disasters",
+  "lab",
 ] as const;
 
 function modeOf(mode = "liveness"): Mode {

@@ -44,6 +44,7 @@ export interface Machine {
   readonly types: readonly SimType[];
   readonly tags: readonly string[];
   readonly slots: number;
+  readonly capacity: Capacity;
   /** Applies from the next start of its daemon. */
   hasOtherZoneData: boolean;
   /** Applies from the next start of its daemon. */
@@ -144,7 +145,7 @@ interface Daemon {
 
 export function createMachine(ground: Ground, options: MachineOptions): Machine {
   const { timeline, chance, weather, network, trace, watch } = ground;
-  const { name } = options;
+  const { name, capacity = simCapacity } = options;
   const clock = createHostClock(timeline, options.aheadMs, options.clockRate);
   const lagMs = 0.05 + chance.float();
   let identity = 1;
@@ -209,7 +210,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       keyring,
       network: network.attach(process, nodeId(), name),
     };
-    const { tags, slots, seeds, retention = {}, channels = {}, capacity = simCapacity } = options;
+    const { tags, slots, seeds, retention = {}, channels = {} } = options;
     const own = { nodeId: nodeId(), name, tags, slots, seeds: seeds(nodeId()), features };
     const engine = createEngine(ports, {
       ...commonOptions,
@@ -275,6 +276,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     types: options.types,
     tags: options.tags,
     slots: options.slots,
+    capacity,
     disk: () => disk,
     setFreeBytes: host.setFreeBytes,
     noticedShortage: host.noticedShortage,

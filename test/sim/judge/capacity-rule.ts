@@ -1,10 +1,13 @@
 import { gpuShareKey, type Resources } from "../../../src/core/resources/resources.ts";
+import type { Capacity } from "../../../src/core/resources/room.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
-import { simCapacity } from "../host/machine.ts";
 
 /** `requests` are those of all commands that run on one machine, whoever knows of them. */
-export function capacityFault(requests: readonly RunRequest[]): string | undefined {
-  const { cpus = 0, memory = 0 } = simCapacity.amounts;
+export function capacityFault(
+  capacity: Capacity,
+  requests: readonly RunRequest[],
+): string | undefined {
+  const { cpus = 0, memory = 0 } = capacity.amounts;
   const sumOf = (limit: "milliCpus" | "memoryBytes"): number =>
     requests.reduce((sum, { limits }) => sum + (limits?.[limit] ?? 0), 0);
   if (sumOf("milliCpus") > cpus) return "its node is over its capacity of CPUs (I26)";
@@ -13,12 +16,12 @@ export function capacityFault(requests: readonly RunRequest[]): string | undefin
     requests
       .filter(({ environment }) => environment["CUDA_VISIBLE_DEVICES"]?.split(",").includes(gpu))
       .reduce((sum, { limits }) => sum + (limits?.pids ?? 1_000), 0);
-  if (simCapacity.gpus.some((gpu) => loadOf(gpu) > 1_000))
+  if (capacity.gpus.some((gpu) => loadOf(gpu) > 1_000))
     return "a GPU of its node is over its capacity (I26)";
   const isMisplaced = requests.some(
     ({ limits, environment }) =>
       limits?.pids !== undefined &&
-      !simCapacity.gpus.includes(environment["CUDA_VISIBLE_DEVICES"] ?? ""),
+      !capacity.gpus.includes(environment["CUDA_VISIBLE_DEVICES"] ?? ""),
   );
   return isMisplaced ? "a share is not on exactly one GPU (I26)" : undefined;
 }

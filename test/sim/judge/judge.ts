@@ -178,7 +178,8 @@ export function createJudge(cluster: Cluster): Judge {
       hours.started(machine, request);
       const mark = request.environment["EDIT"];
       const node = claimantOf(machine, id);
-      facts.runs.push({ machine, node, attempt, isAfterQuorum, mark, end: undefined });
+      const seen = { machine, node, attempt, request, startedAt: cluster.timeline.now() };
+      facts.runs.push({ ...seen, isAfterQuorum, mark, end: undefined });
       holdEdits(machine, facts);
     },
     ended(machine, request, end) {
@@ -187,7 +188,9 @@ export function createJudge(cluster: Cluster): Judge {
       const run = tasks
         .of(id)
         .runs.findLast((seen) => seen.machine === machine && seen.attempt === attempt);
-      if (run !== undefined) run.end = end ?? "cut";
+      if (run === undefined) return;
+      run.end = end ?? "cut";
+      run.endedAt = cluster.timeline.now();
     },
     synced(machine, operations) {
       pools.readClocks();

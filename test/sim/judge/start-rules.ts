@@ -84,7 +84,7 @@ const lastingRules: readonly Rule[] = [
   },
 
   function fits({ machine }) {
-    return capacityFault(machine.keeper().requests());
+    return capacityFault(machine.capacity, machine.keeper().requests());
   },
 
   function hasSlot({ machine }) {

@@ -1,6 +1,7 @@
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
 import type { RunEnd } from "../../../src/core/store/journal.ts";
 import type { TaskState } from "../../../src/core/task/state.ts";
+import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { Machine } from "../host/machine.ts";
 import type { SimDisk } from "../host/sim-disk.ts";
 
@@ -10,6 +11,10 @@ export interface SeenRun {
   /** The identity that the machine had then. */
   readonly node: NodeId;
   readonly attempt: number;
+  readonly request: RunRequest;
+  /** Virtual times. */
+  readonly startedAt: number;
+  endedAt?: number;
   /** Whether the task had lost its quorum before. */
   readonly isAfterQuorum: boolean;
   /** Of the last edit that its content has; absent where it was not edited. */

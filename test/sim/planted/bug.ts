@@ -1,3 +1,5 @@
+import type { Mode } from "../simulate.ts";
+
 /** A flaw that the simulation must find. */
 export interface Bug {
   /** The failure, with the id of the rule in docs/protocol.md that it breaks, if there is one. */
@@ -7,7 +9,7 @@ export interface Bug {
   /** The story of test/sim/stories that shows it; absent where any life does before long. */
   readonly story?: string;
   /** The mode that shows it, if the default does not. */
-  readonly mode?: "schedules" | "directories" | "groups" | "gangs" | "cleanups" | "disasters";
+  readonly mode?: Mode;
 }
 
 /** `text` stands exactly once in `file`, and is replaced by `fault` when that is loaded. */

@@ -1,0 +1,61 @@
+// I67: nothing is preempted for a job that does not then start.
+
+import { wasPreempted } from "../judge/preemption-rules.ts";
+import type { SeenRun } from "../judge/task-facts.ts";
+import { patienceMs } from "./idle-rule.ts";
+import { cappedOf, describeJob, type Job, killGraceMs } from "./job.ts";
+import { type Command, commandsOf, type Ledger } from "./ledger.ts";
+
+/** A node has decided to stop its victim at most this long before the victim's end. */
+const decisionMs = killGraceMs + 1_000;
+
+/** Call the result often. It returns what is wrong. */
+export function createVictimRule(ledger: Ledger): () => string | undefined {
+  const { timeline, trace } = ledger.world;
+  const judged = new Set<SeenRun>();
+
+  function faultOf({ job: victim, run }: Command): string | undefined {
+    judged.add(run);
+    const record = run.machine.disk().get("task", run.preemptedBy);
+    const job = ledger.jobs.get(record.decided.spec.environment["ORDER"]) as Job;
+    const since = run.endedAt - decisionMs;
+    if (job.runs.some(({ startedAt }) => startedAt > since)) {
+      trace.count("", `a ${job.gang ? "gang" : "task"} starts after its preemption`);
+      return undefined;
+    }
+    const excuse = excuseOf(ledger, job, since);
+    if (excuse === undefined)
+      return `${describeJob(victim)} was preempted for ${describeJob(job)}, which does not start (I67)`;
+    trace.count("", `preempted in vain: ${excuse}`, () => job.order);
+    return undefined;
+  }
+
+  return () =>
+    commandsOf(ledger)
+      .filter(({ run }) => wasPreempted(run) && !judged.has(run))
+      .filter(({ run }) => timeline.now() - run.endedAt > patienceMs)
+      .map(faultOf)
+      .find((fault) => fault !== undefined);
+}
+
+function excuseOf(ledger: Ledger, job: Job, since: number): string | undefined {
+  if (job.cancelledAt !== undefined) return "cancelled";
+  if (ledger.disturbedAt > since) return "a daemon was away";
+  const arrivals = [...ledger.jobs.values()].filter(
+    (other) => other !== job && other.submittedAt > since && outranks(other, job),
+  );
+  const isOvertaken = arrivals.some(
+    (other) => contends(other, job) && (other.priority > job.priority || other.runs.length > 0),
+  );
+  return isOvertaken ? "another job arrived" : undefined;
+}
+
+function outranks(other: Job, job: Job): boolean {
+  return other.priority > job.priority || (other.priority === job.priority && !other.isPreemptible);
+}
+
+/** Whether both need one machine, or one owner's cap. */
+function contends(a: Job, b: Job): boolean {
+  const sharesCap = a.owner === b.owner && cappedOf(a) > 0 && cappedOf(b) > 0;
+  return sharesCap || a.machines.some((machine) => b.machines.includes(machine));
+}
