@@ -130,7 +130,8 @@ function createDispatchServices(
   });
   if (node.options.hasAccounts) lifecycle.add(keepDirectoriesPrivate(node.ports, runs));
   const memberStates = createMemberStates(node, runs.progress);
-  const gangs = createGangs(node);
+  const fairShare = createFairShare(node);
+  const gangs = createGangs({ ...node, fairShare });
   const startGate = createStartGate({ ...node, gangs, unrecorded, memberStates });
   const health = createHealth(node, () => picker.pick());
   const absentDirectories = createAbsentDirectories(node, () => picker.reconsiderHeld());
@@ -138,7 +139,6 @@ function createDispatchServices(
   node.startHooks.add(absentDirectories.startHook);
   node.startHooks.add(createUnsealHook(node));
   node.startHooks.add(createSecretsHook(node));
-  const fairShare = createFairShare(node);
   const execution = {
     ...node,
     localDirectories: createLocalDirectories(node),
@@ -153,7 +153,7 @@ function createDispatchServices(
     claimAhead,
     fairShare,
     gpuCap: createGpuCap(
-      { ...node, runs, fairShare },
+      { ...node, runs, fairShare, gangs },
       { lists: () => picker.lists(), entryOf: (id) => picker.entryOf(id) },
     ),
     keptRooms: createKeptRooms({ ...node, gangs, startGate }),

@@ -16,6 +16,8 @@ export interface GangFacts {
   readonly seats: readonly Seat[];
   /** Undefined if the gang may not start now, for example because it is paused. */
   readonly standing: Standing | undefined;
+  /** Some of its members have been claimed for a while, and no node claims the others. */
+  readonly isStalled: boolean;
   readonly policy: Pick<TaskSpec, "retry" | "onLost">;
   /** Cluster time, in Unix milliseconds. */
   readonly now: number;
@@ -40,8 +42,9 @@ export function advanceTry(gang: GangTry, facts: GangFacts): GangTry {
   return gang.go === undefined ? assemble(gang, facts) : gang;
 }
 
-function assemble(gang: GangTry, { seats, standing, hostsOf }: GangFacts): GangTry {
-  const allowed = standing?.kind === "assembling" ? standing.nodes : [];
+function assemble(gang: GangTry, facts: GangFacts): GangTry {
+  const { seats, standing, isStalled, hostsOf } = facts;
+  const allowed = standing?.kind === "assembling" && !isStalled ? standing.nodes : [];
   const holders = holdersOf(seats, gang.refused);
   const isMisplaced = (node: NodeId | undefined, rank: number): boolean =>
     node !== undefined && (!allowed.includes(node) || holders.indexOf(node) !== rank);

@@ -3,7 +3,6 @@
 import { isPortResource } from "../resources/ports.ts";
 import { amountOf, builtInResources } from "../resources/resources.ts";
 import { firstPassing } from "../sorted-list.ts";
-import { isGangMember } from "../spec/kinds.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import { addCount } from "../stats/histogram.ts";
 import { permitRule } from "../task/permit-rule.ts";
@@ -55,17 +54,11 @@ function holdsUpOthers(shares: Shares, task: WaitingTask): boolean {
   return users !== undefined && users.size > Number(users.has(task.owner));
 }
 
-/** A gang holds slots while it waits for the rest, so its members must not fall behind for that. */
-export function goesByAge({ needs }: WaitingTask): boolean {
-  return isGangMember(needs);
-}
-
 /**
  * The owner with fewer running tasks goes first. Equal owners take turns: on a single slot, none
  * has a running task when it is free, and age would give it to the same one every time.
  */
 export function compareShares(shares: Shares, a: WaitingTask, b: WaitingTask): number {
-  if (goesByAge(a) || goesByAge(b)) return 0;
   if (a.owner === b.owner)
     return Number(holdsUpOthers(shares, b)) - Number(holdsUpOthers(shares, a));
   const { running, lastTurn } = (a.bottleneck === b.bottleneck && sharesFor(shares, a)) || shares;

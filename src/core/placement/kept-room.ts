@@ -46,6 +46,14 @@ export function keepRoom(host: Host, task: Claimant, canPreempt: boolean, now: n
   return { task, canPreempt, until, scarce, needsSlot: needsSlot(host, task, lacking) };
 }
 
+/**
+ * A gang cannot start before the last of its `count` nodes has room, so short tasks may use all of
+ * them until then.
+ */
+export function untilLast(rooms: readonly KeptRoom[], count: number): number {
+  return rooms.length < count ? Infinity : Math.max(...rooms.map(({ until }) => until));
+}
+
 export function competesFor({ scarce }: KeptRoom, { needs }: Claimant): boolean {
   return scarce.some((name) => amountOf(needs.resources, name) > 0);
 }
@@ -153,7 +161,10 @@ function firstToEnd(host: Host, { needs }: Claimant, endOf: EndOf): Occupant[] |
 }
 
 /** An attempt frees its slot together with its resources, but the task may be unable to use it. */
-function needsSlot({ occupants }: Host, { needs }: Claimant, lacking: readonly string[]): boolean {
+function needsSlot({ occupants }: Host, task: Claimant, lacking: readonly string[]): boolean {
+  const { needs, gang } = task;
+  // A single task takes the next free slot. A gang may have to wait for its other nodes.
+  if (lacking.length === 0) return gang !== undefined;
   return occupants.some(
     ({ slots, reserved }) =>
       !(slots && suits(slots, needs)) &&

@@ -3,6 +3,7 @@
 
 import { compareData } from "../compare.ts";
 import type { NodeId, TaskId } from "../ids.ts";
+import { gpuThousandthsOf } from "../resources/resources.ts";
 import type { Keeping } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
 import { needsKey } from "../spec/needs.ts";
@@ -18,7 +19,14 @@ import {
   without,
   withStopping,
 } from "./host.ts";
-import { competesFor, isKeptFrom, keepRoom, type KeptRoom, likelyRoomAt } from "./kept-room.ts";
+import {
+  competesFor,
+  isKeptFrom,
+  keepRoom,
+  type KeptRoom,
+  likelyRoomAt,
+  untilLast,
+} from "./kept-room.ts";
 import {
   compareCardAndLoss,
   compareDelay,
@@ -27,7 +35,14 @@ import {
   type Place,
   takenPlaceOn,
 } from "./places.ts";
-import { compareFairly, comparePick, type CompareShares, type WaitingTask } from "./ready-queue.ts";
+import {
+  compareFairly,
+  comparePick,
+  isSized,
+  planId,
+  type CompareShares,
+  type WaitingTask,
+} from "./ready-queue.ts";
 
 /** What a node can do for a task: start it, stop others for it, or keep room for it. */
 export type Action = "start" | "stop" | "keep";
@@ -39,6 +54,8 @@ export interface Terms {
   readonly limit: TimeLimit;
   /** How many different nodes it needs, if it stands for a gang. */
   readonly count?: number | undefined;
+  /** The thousandths of a GPU that its owner may still get, if `gpus_per_owner` applies to it. */
+  readonly capLeft?: number | undefined;
   /** Set if some of the nodes are ruled out for this task in particular. */
   readonly skips?: ((node: NodeId, action: Action) => boolean) | undefined;
   /** Among the nodes that have room, only those with the lowest penalty are considered. */
@@ -49,7 +66,7 @@ export interface Terms {
 
 export interface PlanInput {
   readonly hosts: readonly Host[];
-  /** The first tasks of each ready queue. */
+  /** The first tasks of each ready queue, with one member of each gang. */
   readonly queues: readonly (readonly WaitingTask[])[];
   readonly shares: CompareShares;
   /** Called only for the tasks that the plan reaches. */
@@ -67,7 +84,7 @@ export interface Start {
   readonly node: NodeId;
   /** The attempts to stop first. */
   readonly victims: readonly Occupant[];
-  /** False until those, and any that are already stopping, have made room. */
+  /** False until those, and any that are already stopping, have made room, on all of its nodes. */
   readonly isReady: boolean;
 }
 
@@ -119,11 +136,8 @@ interface Draft {
   readonly kinds: Map<string, number>;
   /** The size of each wave so far. */
   readonly waves: Map<string, number>;
-}
-
-/** The id under which room is kept. Each node sees another member of a gang in its queue. */
-export function planId({ id, gang }: Pick<WaitingTask, "id" | "gang">): TaskId {
-  return gang ?? id;
+  /** By owner, the thousandths of a GPU that the starts so far take from the cap. */
+  readonly capUsed: Map<string, number>;
 }
 
 /** Goes through the waiting tasks in fair order. Each gets what those ahead of it have left. */
@@ -139,6 +153,7 @@ export function planPlacements(input: PlanInput): Plan {
     unplaced: [],
     kinds: new Map(),
     waves: new Map(),
+    capUsed: new Map(),
   };
   const line = input.queues
     .flatMap((queue) => (queue[0] ? { queue, index: 0, entry: queue[0] } : []))
@@ -179,32 +194,44 @@ function candidateOf({ input, kinds }: Draft, entry: WaitingTask): Candidate {
   return { entry, kind, ...entry, ...terms };
 }
 
-/** Returns whether the task has all the places that it needs. */
+/** A task gets all the places that it needs, or none. Returns whether it got them. */
 function planTask(draft: Draft, task: Candidate): boolean {
-  const { count = 1 } = task;
-  let open = task.nodes.map((node) => draft.sites.get(node)).filter((site) => site !== undefined);
-  let lacking = count;
-  for (; lacking > 0; lacking -= 1) {
-    const place = bestPlace(draft, task, open);
-    const site = place && draft.sites.get(place.host.id);
-    if (place === undefined || site === undefined) break;
-    start(draft, task, site, place);
-    open = open.filter((each) => each !== site);
+  const { count = 1, capLeft = Infinity, owner } = task;
+  const gpus = task.capLeft === undefined ? 0 : count * gpuThousandthsOf(task.needs.resources);
+  if (gpus > capLeft - (draft.capUsed.get(owner) ?? 0)) return false;
+  const open = task.nodes.map((node) => draft.sites.get(node)).filter((site) => site !== undefined);
+  const places = bestPlaces(draft, task, open);
+  const hasPlace = (site: Site): boolean => places.some(({ host }) => host.id === site.host.id);
+  if (places.length < count) {
+    wait(draft, task, open);
+    if (isSized(task)) keepFor(draft, task, chooseKeepers(draft, task, open, hasPlace));
+    return false;
   }
-  if (lacking > 0) wait(draft, task, open);
-  if (task.needs.resources !== undefined) keepFor(draft, task, open, lacking);
-  return lacking === 0;
+  const isReady = places.every((place) => place.isReady);
+  for (const place of places) start(draft, task, { ...place, isReady });
+  addCount(draft.capUsed, owner, gpus);
+  // A node that has begun to keep room goes on, because the start elsewhere may not happen.
+  const standing = open.filter(
+    (site) => standingChoice(draft.input, task, site) && !hasPlace(site),
+  );
+  if (standing.length > 0) keepFor(draft, task, chooseKeepers(draft, task, standing, hasPlace));
+  return true;
 }
 
-/** The search for victims is costly, and any free place is better. */
-function bestPlace(draft: Draft, task: Candidate, open: readonly Site[]): Place | undefined {
+/** Up to `count` places. The search for victims is costly, and any free place is better. */
+function bestPlaces(draft: Draft, task: Candidate, open: readonly Site[]): readonly Place[] {
+  const { count = 1 } = task;
   const compare = comparePlacesFor(draft, task);
-  return (
-    leastBy(placesOf("free", draft, task, open), compare) ??
-    placesOf("taken", draft, task, open)
-      .toSorted(compare)
-      .find((place) => mayStop(draft, task, place))
-  );
+  const free = placesOf("free", draft, task, open);
+  const best = count === 1 ? leastBy(free, compare) : undefined;
+  if (best !== undefined) return [best];
+  const places = free.toSorted(compare).slice(0, count);
+  if (places.length === count) return places;
+  const full = open.filter((site) => !free.some(({ host }) => host === site.host));
+  for (const place of placesOf("taken", draft, task, full).toSorted(compare)) {
+    if (places.length < count && mayStop(draft, task, place)) places.push(place);
+  }
+  return places;
 }
 
 function placesOf(which: "free" | "taken", draft: Draft, task: Candidate, open: readonly Site[]) {
@@ -230,10 +257,10 @@ function forgetPlaces(site: Site): void {
 }
 
 function comparePlacesFor(draft: Draft, task: Candidate): (a: Place, b: Place) => number {
-  const { needs, penalty = () => 0, preferred } = task;
+  const { penalty = () => 0, preferred } = task;
   const keepsForAnother = ({ host }: Place): boolean => {
     const kept = draft.keeps.get(host.id) ?? draft.input.kept.get(host.id);
-    return needs.resources !== undefined && kept !== undefined && kept.id !== planId(task);
+    return isSized(task) && kept !== undefined && kept.id !== planId(task);
   };
   return (a, b) =>
     compareDelay(a, b) ||
@@ -255,15 +282,17 @@ function mayStop({ unplaced }: Draft, task: Candidate, { host, victims }: Place)
   );
 }
 
-function start(draft: Draft, task: Candidate, site: Site, { victims, isReady }: Place): void {
+function start(draft: Draft, task: Candidate, { host, victims, isReady }: Place): void {
   const { id, priority, needs, limit, entry } = task;
-  const node = site.host.id;
+  const node = host.id;
+  const site = draft.sites.get(node);
+  if (site === undefined) return;
   draft.starts.push({ task: entry, node, victims, isReady });
   // A wait for a stop can take minutes, so it does not count.
   addCount(draft.waves, waveOf(task), victims.length > 0 ? wave.withVictims : Number(isReady));
   // It must not lose its turn before it is claimed.
   const isKept = !isReady || draft.input.kept.get(node)?.id === planId(task);
-  if (isKept && needs.resources !== undefined && !draft.keeps.has(node)) {
+  if (isKept && isSized(task) && !draft.keeps.has(node)) {
     const keep = newKeep(draft, task, site);
     draft.keeps.set(node, { ...keep, hasTurn: keep.hasTurn || victims.length > 0 });
   }
@@ -273,7 +302,8 @@ function start(draft: Draft, task: Candidate, site: Site, { victims, isReady }: 
 
 /** A task for whose sake another one waits gets to keep its turn. */
 function wait({ keeps, unplaced, input }: Draft, task: Candidate, open: Iterable<Site>): void {
-  unplaced.push(task);
+  // One freed place is of no use to a gang that lacks others.
+  if ((task.count ?? 1) === 1) unplaced.push(task);
   for (const { host } of open) {
     const keep = keeps.get(host.id);
     if (keep === undefined || keep.hasTurn || !fits(host, task.needs)) continue;
@@ -282,22 +312,45 @@ function wait({ keeps, unplaced, input }: Draft, task: Candidate, open: Iterable
 }
 
 /**
- * A node that has begun to keep room goes on until the choice is due. It does so even while the
- * task is planned to start elsewhere, because that may not happen.
+ * The nodes that keep room for the task. First come those that have a place for a gang's member,
+ * and then those that have begun to keep room, until the choice is due.
  */
-function keepFor(draft: Draft, task: Candidate, open: readonly Site[], lacking: number): void {
-  const { input } = draft;
+function chooseKeepers(
+  { input }: Draft,
+  task: Candidate,
+  open: readonly Site[],
+  hasPlace: (site: Site) => boolean,
+): readonly Site[] {
+  const { count = 1 } = task;
   const isStanding = (site: Site): boolean => standingChoice(input, task, site) !== undefined;
-  if (lacking === 0 && !open.some(isStanding)) return;
-  const sites = sitesToKeep(task, open);
-  const standing = soonestFirst(sites.filter(isStanding), task, input.now);
-  const others = sites.filter((site) => !isStanding(site) && !task.skips?.(site.host.id, "keep"));
-  const more = standing.length < lacking ? soonestFirst(others, task, input.now) : [];
-  for (const site of [...standing, ...more].slice(0, Math.max(1, lacking))) {
-    const keep = newKeep(draft, task, site);
+  const sites = sitesToKeep(task, open).filter(
+    (site) => isStanding(site) || !task.skips?.(site.host.id, "keep"),
+  );
+  const tiers = [
+    (site: Site) => hasPlace(site),
+    (site: Site) => !hasPlace(site) && isStanding(site),
+    (site: Site) => !hasPlace(site) && !isStanding(site),
+  ];
+  const chosen: Site[] = [];
+  for (const isInTier of tiers) {
+    if (chosen.length < count)
+      chosen.push(...soonestFirst(sites.filter(isInTier), task, input.now));
+  }
+  return chosen.slice(0, count);
+}
+
+function keepFor(draft: Draft, task: Candidate, sites: readonly Site[]): void {
+  const rooms = sites.map((site) => ({ site, room: newKeep(draft, task, site) }));
+  const until = untilLast(
+    rooms.map(({ room }) => room),
+    task.count ?? 1,
+  );
+  for (const { site, room } of rooms) {
+    const keep = { ...room, until };
     // A node announces one choice. A task that waits for another resource must not undo it.
     const first = draft.keeps.get(site.host.id);
-    if (first === undefined || (isStanding(site) && !competesFor(first, task)))
+    const isStanding = standingChoice(draft.input, task, site) !== undefined;
+    if (first === undefined || (isStanding && !competesFor(first, task)))
       draft.keeps.set(site.host.id, keep);
     site.keeps.push({ keep, nodes: new Set(task.nodes) });
     forgetPlaces(site);

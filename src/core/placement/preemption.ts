@@ -4,7 +4,7 @@ import { costOfGpus } from "../resources/room.ts";
 import { fewestToEnd, fits, type Host, type Occupant, without } from "./host.ts";
 import type { WaitingTask } from "./ready-queue.ts";
 
-export type Claimant = Pick<WaitingTask, "needs" | "priority">;
+export type Claimant = Pick<WaitingTask, "needs" | "priority" | "gang">;
 
 export function mayPreempt(
   task: Claimant,

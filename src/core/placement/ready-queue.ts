@@ -15,7 +15,8 @@ export interface WaitingTask {
   /** The node that the origin chose for the first claim. */
   readonly fast?: NodeId;
   /** The gang of which it is a member. */
-  readonly gang?: TaskId;
+  readonly gang?: TaskId | undefined;
+  readonly gangSize?: number;
   /** Set if it is short enough for kept room. Such a task must not queue behind longer ones. */
   readonly timeoutClass?: number;
 }
@@ -57,7 +58,7 @@ export interface ReadyQueues {
     scatter?: number,
   ): WaitingTask | undefined;
   size(): number;
-  /** Whether any waiting task declares resources. */
+  /** Whether any waiting task may have room kept for it. */
   hasSized(): boolean;
   queueOf(task: WaitingTask): Queue | undefined;
   all(): Iterable<Queue>;
@@ -68,14 +69,31 @@ export interface ReadyQueues {
   clear(): void;
 }
 
-type Ranked = Pick<WaitingTask, "id" | "priority" | "createdAt">;
+/** The id under which a task is planned. The members of a gang are planned as one. */
+export function planId({ id, gang }: Pick<WaitingTask, "id" | "gang">): TaskId {
+  return gang ?? id;
+}
 
-/** A total order: higher priority first, then older, then lower id. */
+/** Leaves the first member of each gang, which stands for all of them. */
+export function onePerGang(tasks: readonly WaitingTask[]): readonly WaitingTask[] {
+  if (tasks[0]?.gang === undefined) return tasks;
+  return tasks.filter(({ gang }, index) => gang !== tasks[index - 1]?.gang);
+}
+
+/** Whether smaller tasks could starve it, unless room is kept for it. */
+export function isSized({ needs, gang }: Pick<WaitingTask, "needs" | "gang">): boolean {
+  return needs.resources !== undefined || gang !== undefined;
+}
+
+type Ranked = Pick<WaitingTask, "id" | "priority" | "createdAt" | "gang">;
+
+/** A total order: higher priority first, then older, then lower id. A gang stays together. */
 export function comparePick(a: Ranked, b: Ranked): number {
   if (a.priority !== b.priority) return b.priority - a.priority;
   if (a.createdAt !== b.createdAt) return a.createdAt - b.createdAt;
   if (a.id === b.id) return 0;
-  return a.id < b.id ? -1 : 1;
+  if (a.gang === b.gang) return a.id < b.id ? -1 : 1;
+  return planId(a) < planId(b) ? -1 : 1;
 }
 
 /** Negative if it is the turn of `a`'s owner before that of `b`'s, and 0 if age decides. */
@@ -95,8 +113,8 @@ export const scanDepthMax = 64;
 const scatterDepthMax = 256;
 const scatterDueMin = 128;
 
-const queueKey = ({ needs, owner, timeoutClass }: WaitingTask): string =>
-  `${timeoutClass ?? ""}${needsKey(needs)}${owner}`;
+const queueKey = ({ needs, owner, timeoutClass, gangSize }: WaitingTask): string =>
+  `${timeoutClass ?? ""} ${gangSize ?? ""}${needsKey(needs)}${owner}`;
 
 export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues {
   const queues = new Map<string, Queue & SplitList<WaitingTask>>();
@@ -117,7 +135,7 @@ export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues 
       }
       queue.insert(task);
       size += 1;
-      if (task.needs.resources) sized += 1;
+      if (isSized(task)) sized += 1;
     },
     remove(task) {
       const key = queueKey(task);
@@ -125,7 +143,7 @@ export function createReadyQueues(shares: CompareShares = () => 0): ReadyQueues 
       if (queue === undefined || !queue.remove(task)) return false;
       if (queue.size() === 0) queues.delete(key);
       size -= 1;
-      if (task.needs.resources) sized -= 1;
+      if (isSized(task)) sized -= 1;
       return true;
     },
     first(accepts, turnOf = () => "first", scatter) {

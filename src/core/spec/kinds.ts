@@ -8,6 +8,7 @@ import {
   preemptibleFeature,
   type Requirements,
 } from "../features.ts";
+import type { TaskId } from "../ids.ts";
 import type { TaskSpec } from "./spec.ts";
 
 export function isGroup({ array, workflow }: TaskSpec): boolean {
@@ -16,6 +17,11 @@ export function isGroup({ array, workflow }: TaskSpec): boolean {
 
 export function isGang({ array }: TaskSpec): boolean {
   return array?.isGang === true;
+}
+
+/** The gang of which the task is a member. */
+export function gangOf({ member }: TaskSpec): TaskId | undefined {
+  return member?.gang && member.group;
 }
 
 export function isPack({ member }: TaskSpec): boolean {

@@ -31,8 +31,6 @@ export type StartBlocker =
   | { readonly kind: "type-paused" }
   /** Its pool has not granted it a permit for its next attempt. Nothing else blocks it. */
   | { readonly kind: "no-permit" }
-  /** Its gang is reserving nodes, but this node may claim only another of its members, or none. */
-  | { readonly kind: "gang-elsewhere" }
   /** It is a group, so its voters start it and no worker does. */
   | { readonly kind: "group" }
   /** Its start time or its retry delay has not passed, or it is outside its hours. */
@@ -47,8 +45,8 @@ export interface StartFacts extends Clocks {
   /** Set if a cleanup holds the task back. */
   readonly cleanup?: StartBlocker | undefined;
   readonly restraint?: Restraint | undefined;
-  /** It is a member of a gang that may reserve no node now, or not this node for this member. */
-  readonly gang?: "nowhere" | "elsewhere" | undefined;
+  /** It is a member of a gang that may claim no node now. */
+  readonly awaitsGang?: boolean;
   /** How long until the hours in which it may start. */
   readonly hoursInMs?: number | undefined;
   readonly isTypePaused?: boolean;
@@ -86,7 +84,7 @@ function waitingFor(record: StartRecord, facts: StartFacts): StartBlocker | unde
   if (waitMs > 0) return { kind: "delayed", waitMs };
   if (facts.restraint !== undefined) return { kind: "restrained", why: facts.restraint };
   if (facts.isTypePaused === true) return { kind: "type-paused" };
-  if (facts.gang === "nowhere") return { kind: "restrained", why: "gang" };
+  if (facts.awaitsGang === true) return { kind: "restrained", why: "gang" };
   if (!supports(spec, facts.features)) return { kind: "unsupported" };
   return lastBlocker(spec, isUnderWay, facts);
 }
@@ -97,8 +95,7 @@ function lastBlocker(
   facts: StartFacts,
 ): StartBlocker | undefined {
   if (!isUnderWay && permitRule(spec) && facts.hasPermit !== true) return { kind: "no-permit" };
-  if (isGroup(spec)) return { kind: "group" };
-  return facts.gang === "elsewhere" ? { kind: "gang-elsewhere" } : undefined;
+  return isGroup(spec) ? { kind: "group" } : undefined;
 }
 
 /** The blockers that end with a change to the task, or to the record that blocks it. */
@@ -107,7 +104,6 @@ const passiveKinds = [
   "blocked",
   "restrained",
   "type-paused",
-  "gang-elsewhere",
   "group",
   "unsupported",
 ] as const;

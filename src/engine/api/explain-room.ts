@@ -1,7 +1,6 @@
 // The parts of `why` that are about kept room.
 
 import type { TaskCause } from "../../core/causes.ts";
-import { liveTry } from "../../core/gang/gang.ts";
 import type { Blocker, KeptForOther, Why } from "../../core/placement/explanation.ts";
 import type { Occupant } from "../../core/placement/host.ts";
 import { advisedTimeoutMs, deadlineOf, outlookOf } from "../../core/placement/kept-room.ts";
@@ -47,8 +46,9 @@ export function keptRoomOf(deps: ExplainRoomDeps, asked: TaskRecord): Pick<Why, 
     .flatMap((room) => outlookOn(deps, room) ?? []);
   if (outlooks.every(({ blockers }) => blockers.length === 0)) return {};
   // A gang may keep fewer nodes than it lacks, and two nodes may briefly keep room for one task.
+  const lacking = deps.gangs.vacanciesOf(task.id)?.members.length ?? 1;
   const times = outlooks.map(({ startsBy }) => startsBy);
-  const startsBy = outlooks.length < countLackingNodes(deps, task) ? Infinity : Math.max(...times);
+  const startsBy = outlooks.length < lacking ? Infinity : Math.max(...times);
   const nodes = outlooks.map(({ node, blockers }) => ({ node, blockers }));
   return { keptRoom: { task: task.id, nodes, startsBy: timeOrNull(startsBy) } };
 }
@@ -56,12 +56,6 @@ export function keptRoomOf(deps: ExplainRoomDeps, asked: TaskRecord): Pick<Why, 
 function gangOrSelf({ replica }: ExplainRoomDeps, record: TaskRecord): TaskRecord {
   const { member } = record.decided.spec;
   return (member?.gang && replica.live(member.group)?.working) ?? record;
-}
-
-function countLackingNodes({ gangs }: ExplainRoomDeps, { id, decided }: TaskRecord): number {
-  const standing = gangs.standingOf(id);
-  if (standing?.kind !== "assembling") return 1;
-  return (liveTry(decided)?.members.length ?? Infinity) - standing.reserved;
 }
 
 function outlookOn(deps: ExplainRoomDeps, room: AnnouncedRoom) {

@@ -180,7 +180,7 @@ function reasonOfOwner(
   const rank = (spec.progress?.gang?.members ?? []).findIndex((member) =>
     isClaimedBy(replica.live(member)?.published?.decided.value, id as NodeId),
   );
-  if (rank >= 0) return `has reserved a slot for rank ${rank}`;
+  if (rank >= 0) return `has claimed rank ${rank}`;
   if (value.phase !== "CLAIMED") return undefined;
   if (value.owner === id)
     return isReachable(state) ? "has claimed it" : "has claimed it and may still be running it";

@@ -143,7 +143,7 @@ function isScheduled({ replica }: ClaimOrderDeps, { id }: WaitingTask): boolean 
 function waitMsFor(deps: ClaimOrderDeps, task: WaitingTask, nodes: readonly NodeId[]): number {
   const self = deps.options.nodeId;
   const { id, fast } = task;
-  // A gang needs many nodes, and one that put its own tasks first could starve it.
+  // A gang needs many workers, and one that put its own tasks first could starve it.
   if (fast === self || isGangMember(task.needs)) return 0;
   const record = deps.replica.live(id)?.working;
   const failedOn = record === undefined ? [] : deps.health.failedNodes.of(record);

@@ -1,8 +1,8 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { lagOf } from "../../core/peer/lag.ts";
 import { needsGpus } from "../../core/placement/eligible.ts";
-import { type Action, type Plan, planId, type PlanInput } from "../../core/placement/plan.ts";
-import type { WaitingTask } from "../../core/placement/ready-queue.ts";
+import { type Action, type Plan, type PlanInput } from "../../core/placement/plan.ts";
+import { planId, type WaitingTask } from "../../core/placement/ready-queue.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { extraMs } from "./claim-order.ts";
 

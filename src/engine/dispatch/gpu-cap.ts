@@ -1,17 +1,27 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { withinCap } from "../../core/placement/gpu-cap.ts";
-import type { ReadyQueues, WaitingTask } from "../../core/placement/ready-queue.ts";
+import {
+  onePerGang,
+  planId,
+  type ReadyQueues,
+  type WaitingTask,
+} from "../../core/placement/ready-queue.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { amountText, gpuThousandthsOf, wholeGpu } from "../../core/resources/resources.ts";
+import { gangOf } from "../../core/spec/kinds.ts";
 import type { Needs } from "../../core/spec/needs.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
-import { type GpuCapDeps, gpuCapOf } from "../membership/gpu-cap.ts";
+import { type GpuCapDeps, gpuCapOf, gpusLeftFor } from "../membership/gpu-cap.ts";
+import type { Gangs } from "../query/gangs.ts";
 import type { Replica } from "../replica/replica.ts";
 import { cappedGpusOf, type FairShare } from "./fair-share.ts";
+import { announcedKeeps, type HostsDeps } from "./hosts.ts";
 
-interface CapDeps extends GpuCapDeps {
+interface CapDeps extends GpuCapDeps, HostsDeps {
+  readonly gangs: Gangs;
   readonly ports: EnginePorts;
   readonly session: Session;
   readonly replica: Replica;
@@ -24,17 +34,17 @@ interface Queued {
   entryOf(id: TaskId): WaitingTask | undefined;
 }
 
-type Owned = Pick<WaitingTask, "owner" | "needs">;
+type Owned = Pick<WaitingTask, "owner" | "needs" | "gang">;
 
 /** Applies `gpus_per_owner` to waiting tasks. */
 export interface GpuCap {
   applies(needs: Needs): boolean;
-  /** Whether the owner's running tasks leave too little for this one. */
+  /** Whether the owner's running tasks leave too little for this one, or for its whole gang. */
   isReached(task: Owned): boolean;
   /** For a queued task. The owner's earlier tasks count too. */
   admits(task: WaitingTask): boolean;
   /** Undefined unless the cap holds the task back. */
-  why(id: TaskId, owner: string, needs: Needs): string | undefined;
+  why(record: TaskRecord): string | undefined;
   /** Call this whenever the queues or the running tasks may differ. */
   update(): void;
   /** Delays the owner's claims briefly, because other nodes may see other tasks as the first. */
@@ -65,6 +75,9 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
   const applies = (needs: Needs): boolean =>
     cappedGpusOf(deps, needs) > 0 && gpuCapOf(deps) !== undefined;
   function isStuck(task: WaitingTask): boolean {
+    // Others have waited for its sake, which would be in vain if its owner used up the cap.
+    const keeps = [...announcedKeeps(deps).values()];
+    if (keeps.some(({ id, hasTurn }) => hasTurn && id === planId(task))) return false;
     const since = admittedAt.get(task) ?? clock.monotonic();
     admittedAt.set(task, since);
     return clock.monotonic() - since >= stuckAfterMs;
@@ -82,12 +95,17 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
       if (!applies(needs)) return true;
       const first =
         admitted.get(owner) ??
-        withinCap(firstOf(deps, lists(), owner), freeFor(deps, owner), isStuck);
+        withinCap(firstOf(deps, lists(), owner), gpusLeftFor(deps, owner), {
+          amountOf: (each) => amountOf(deps, each),
+          isStuck,
+        });
       admitted.set(owner, first);
-      return first.includes(task);
+      return first.some((each) => planId(each) === planId(task));
     },
-    why(id, owner, needs) {
-      const [task, entry] = [{ owner, needs }, entryOf(id)];
+    why(record) {
+      const { spec } = record.decided;
+      const task = { owner: deps.replica.rows.ownerOf(record), needs: spec, gang: gangOf(spec) };
+      const entry = entryOf(record.id);
       cap.update();
       return cap.isReached(task) || (entry && !cap.admits(entry))
         ? describe(deps, task)
@@ -150,12 +168,14 @@ function capOf(deps: CapDeps): number {
   return Math.round((gpuCapOf(deps) ?? Infinity) * wholeGpu);
 }
 
-function freeFor(deps: CapDeps, owner: string): number {
-  return capOf(deps) - deps.fairShare.gpusOf(owner);
+function amountOf({ gangs, replica }: CapDeps, { needs, gang }: Owned): number {
+  const size = gang && replica.live(gang)?.working.decided.spec.array?.total;
+  const count = (gang && gangs.vacanciesOf(gang)?.members.length) ?? size ?? 1;
+  return count * gpuThousandthsOf(needs.resources);
 }
 
-function isOver(deps: CapDeps, { owner, needs }: Owned): boolean {
-  return gpuThousandthsOf(needs.resources) > freeFor(deps, owner);
+function isOver(deps: CapDeps, task: Owned): boolean {
+  return amountOf(deps, task) > gpusLeftFor(deps, task.owner);
 }
 
 /** The front of each of the owner's queues. A task that can never start holds back no other. */
@@ -169,19 +189,19 @@ function firstOf(
     if (head?.owner !== owner) return [];
     const amount = cappedGpusOf(deps, head.needs);
     if (amount === 0 || deps.members.eligible(head.needs).length === 0) return [];
-    return list.slice(0, Math.floor(capOf(deps) / amount));
+    // The last gang counts in full, however few of its members are among these.
+    return onePerGang(list.slice(0, Math.floor(capOf(deps) / amount)));
   });
 }
 
 function describe(deps: CapDeps, task: Owned): string {
-  const [needed, held] = [
-    gpuThousandthsOf(task.needs.resources),
-    deps.fairShare.gpusOf(task.owner),
-  ];
+  const needed = amountOf(deps, task);
+  const held = deps.fairShare.gpusOf(task.owner);
   const cap = `gpus_per_owner is ${capOf(deps) / wholeGpu}`;
   if (needed > capOf(deps)) return `needs ${gpusText(needed)}, but ${cap}`;
   if (!isOver(deps, task)) return `${task.owner}'s earlier tasks come first, because ${cap}`;
-  return `${task.owner} holds ${gpusText(held)}, and ${cap}${absenceText(deps, task.owner)}`;
+  const gang = task.gang === undefined ? "" : `the gang needs ${gpusText(needed)}, `;
+  return `${gang}${task.owner} holds ${gpusText(held)}, and ${cap}${absenceText(deps, task.owner)}`;
 }
 
 /** Names the absent node whose tasks cease to count first. */

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { Host } from "../../core/placement/host.ts";
-import { keepRoom, type KeptRoom } from "../../core/placement/kept-room.ts";
+import { keepRoom, type KeptRoom, untilLast } from "../../core/placement/kept-room.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isGang } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
@@ -19,25 +19,41 @@ interface KeptRoomsDeps extends HostsDeps {
 /** Reads what the nodes have announced, because this node plans only the tasks in its queues. */
 export function createKeptRooms(deps: KeptRoomsDeps): KeptRooms {
   return {
-    list: () =>
-      [...announcedKeeps(deps)].flatMap(([node, { id }]) => {
-        const record = deps.replica.live(id)?.working;
-        return record && waitsFor(deps, record, node) ? announcedRoom(deps, record, node) : [];
-      }),
+    list: () => announcedRooms(deps),
     limitOf: (spec) => timeLimitOf(deps, spec),
   };
 }
 
-function waitsFor(deps: KeptRoomsDeps, record: TaskRecord, node: NodeId): boolean {
-  if (!isGang(record.decided.spec)) return deps.startGate.stateOf(record) === "WAITING";
-  if (deps.gangs.standingOf(record.id)?.kind !== "assembling") return false;
-  const members = deps.replica.rows.membersOf(record.id);
-  return !members.findLast((row) => row.bucket === "claimed" && row.node === node);
+function announcedRooms(deps: KeptRoomsDeps): readonly AnnouncedRoom[] {
+  const byTask = Map.groupBy(announcedKeeps(deps), ([, { id }]) => id);
+  return [...byTask].flatMap(([id, keeps]) => {
+    const record = deps.replica.live(id)?.working;
+    const nodes = keeps.map(([node]) => node);
+    if (record === undefined) return [];
+    if (isGang(record.decided.spec)) return roomsOfGang(deps, record, nodes);
+    const isWaiting = deps.startGate.stateOf(record) === "WAITING";
+    return isWaiting ? nodes.map((node) => announcedRoom(deps, record, node)) : [];
+  });
+}
+
+function roomsOfGang(deps: KeptRoomsDeps, record: TaskRecord, nodes: readonly NodeId[]) {
+  const { members = [], nodes: vacant = [] } = deps.gangs.vacanciesOf(record.id) ?? {};
+  if (members.length === 0) return [];
+  const rooms = nodes
+    .filter((node) => vacant.includes(node))
+    .map((node) => announcedRoom(deps, record, node));
+  const until = () =>
+    untilLast(
+      rooms.map((each) => each.kept()),
+      members.length,
+    );
+  return rooms.map((room) => ({ ...room, kept: () => ({ ...room.kept(), until: until() }) }));
 }
 
 function announcedRoom(deps: KeptRoomsDeps, record: TaskRecord, node: NodeId): AnnouncedRoom {
   const { spec } = record.decided;
-  const task = { needs: needsOf(spec), priority: spec.priority };
+  const gang = isGang(spec) ? record.id : undefined;
+  const task = { needs: needsOf(spec), priority: spec.priority, gang };
   const canPreempt = !isCleanupOfVictim(deps, spec);
   let host: Host | undefined;
   let kept: KeptRoom | undefined;

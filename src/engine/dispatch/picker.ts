@@ -1,10 +1,12 @@
 import { offerFor } from "../../core/driver/offer.ts";
+import type { TaskId } from "../../core/ids.ts";
 import { hasHome } from "../../core/placement/accounts.ts";
 import { needsGpus, suits, wantedDriver } from "../../core/placement/eligible.ts";
 import type { Start } from "../../core/placement/plan.ts";
 import {
   type ClaimTurn,
   comparePick,
+  isSized,
   type Queue,
   type QueueSummary,
   type ReadyQueues,
@@ -114,7 +116,7 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
 }
 
 function onQueued(state: State, task: WaitingTask): void {
-  if (task.needs.resources === undefined) return pick(state);
+  if (!isSized(task)) return pick(state);
   state.deps.gpuCap.queued(task);
   const front = state.waiting.queues.queueOf(task)?.front ?? [];
   // No plan reaches that far.
@@ -226,6 +228,7 @@ function nextFor(state: State, group: SlotGroup): WaitingTask | undefined {
   }
   function turnOf(task: WaitingTask): ClaimTurn {
     if (choice !== "by-rank" && !choice.includes(task)) return "later";
+    if (task.gang !== undefined && !hasVacancy(deps, task.gang)) return "later";
     if (!deps.gpuCap.admits(task) || deps.gpuCap.isPaused(task)) return "later";
     return choice === "by-rank" ? claimOrder.turnOf(task) : "first";
   }
@@ -236,6 +239,11 @@ function nextFor(state: State, group: SlotGroup): WaitingTask | undefined {
     turnOf,
     isAhead ? deps.ports.random.float() : undefined,
   );
+}
+
+/** External workers claim without a plan. */
+function hasVacancy({ gangs, options }: PickerDeps, gang: TaskId): boolean {
+  return gangs.vacanciesOf(gang)?.nodes.includes(options.nodeId) === true;
 }
 
 function take({ deps, callbacks, waiting }: State, entry: WaitingTask, worker: Worker): boolean {

@@ -5,13 +5,14 @@ import { noTimeLimit } from "../../core/placement/host.ts";
 import { keepsLastSlot } from "../../core/placement/kept-room.ts";
 import {
   type Plan,
-  planId,
   type PlanInput,
   planPlacements,
   type Start,
   type Terms,
 } from "../../core/placement/plan.ts";
 import {
+  onePerGang,
+  planId,
   type Queue,
   type ReadyQueues,
   scanDepthMax,
@@ -20,6 +21,7 @@ import {
 import { holdFor, type Keeping } from "../../core/resources/room.ts";
 import type { Needs } from "../../core/spec/needs.ts";
 import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
+import { gpusLeftFor } from "../membership/gpu-cap.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import { createExpectations, type Expectations } from "./expectations.ts";
@@ -173,17 +175,23 @@ function inputOf(state: State): PlanInput & { readonly hosts: ReturnType<typeof 
   const kept = announcedKeeps(deps);
   // The last plan counts too, so that a task keeps its turn when its node changes.
   const keeps = [...kept.values(), ...state.plan.keeps.values()];
+  const queues = [...state.queues.all()].map(({ needs, front }) => {
+    const first = onePerGang(front.slice(0, scanDepthMax));
+    return gpuCap.applies(needs) ? first.filter(gpuCap.admits) : first;
+  });
+  // The first claim of a gang raises its owner's share, which must not cost it the other nodes.
+  const begun = queues
+    .filter(([head]) => head?.gang !== undefined)
+    .flat()
+    .flatMap(({ gang }) => (gang && deps.gangs.vacanciesOf(gang)?.hasBegun ? gang : []));
   return {
     hosts: liveHosts(deps),
-    queues: [...state.queues.all()].map(({ needs, front }) => {
-      const first = front.slice(0, scanDepthMax);
-      return gpuCap.applies(needs) ? first.filter(gpuCap.admits) : first;
-    }),
+    queues,
     shares: fairShare.compare,
     termsOf: (task) => termsOfQueued(state, task),
     // A node that has just restarted may have been draining for days, so it competes once more.
     kept: state.plan === noPlan ? new Map() : kept,
-    turns: new Set(keeps.flatMap(({ id, hasTurn }) => (hasTurn ? id : []))),
+    turns: new Set([...begun, ...keeps.flatMap(({ id, hasTurn }) => (hasTurn ? id : []))]),
     now: members.time(),
   };
 }
@@ -209,7 +217,8 @@ function termsOfQueued(state: State, task: WaitingTask): Terms {
     home: queue && goesByRank(state, queue) ? deps.options.nodeId : claimant,
   });
   state.hasSkips ||= terms.skips !== undefined;
-  return terms;
+  if (!deps.gpuCap.applies(task.needs)) return terms;
+  return { ...terms, capLeft: gpusLeftFor(deps, task.owner) };
 }
 
 /** This node knows more about itself than it has announced. */
@@ -221,6 +230,7 @@ function nodesFor({ deps, runsHere }: State, needs: Needs): readonly NodeId[] {
 }
 
 function choiceIn(state: State, queue: Queue): readonly WaitingTask[] | "by-rank" {
+  if (queue.front[0]?.gang !== undefined) return membersFor(state, queue);
   const byRank = goesByRank(state, queue);
   if (byRank && needsOnlySlot(state, queue.needs)) return "by-rank";
   const planned = ownStarts(state)
@@ -228,12 +238,29 @@ function choiceIn(state: State, queue: Queue): readonly WaitingTask[] | "by-rank
     .map(({ task }) => task);
   const keptFor = state.plan.keeps.get(state.deps.options.nodeId);
   const isOwed = planned.some((task) => keptFor?.hasTurn && keptFor.id === planId(task));
-  return byRank && planned.length > 0 && !isOwed ? "by-rank" : planned;
+  // Another task of the queue may be too long for a slot that is kept.
+  const isFree = !isOwed && !state.deps.workers.ledger.room().isSlotHeld;
+  return byRank && planned.length > 0 && isFree ? "by-rank" : planned;
+}
+
+/** The planned nodes of a gang take its open ranks in the order of their ids. */
+function membersFor(state: State, { front }: Queue): readonly WaitingTask[] {
+  const { gangs, options } = state.deps;
+  return ownStarts(state).flatMap(({ task: { gang }, isReady }) => {
+    if (gang === undefined || !isReady) return [];
+    const index = state.plan.starts.filter(
+      ({ task, node }) => task.gang === gang && node < options.nodeId,
+    ).length;
+    const member = gangs.vacanciesOf(gang)?.members[index];
+    return front.filter(({ id }) => id === member);
+  });
 }
 
 /** Whether such a task can take a free slot without being in the way of another. */
 function needsOnlySlot({ deps, plan }: State, { resources, preemptible }: Needs): boolean {
-  return resources === undefined && !preemptible && !plan.keeps.get(deps.options.nodeId)?.needsSlot;
+  const keep = plan.keeps.get(deps.options.nodeId);
+  // The slot that has just become free may be the one for which a gang has waited.
+  return resources === undefined && !preemptible && !keep?.needsSlot && !keep?.task.gang;
 }
 
 /**
@@ -242,6 +269,7 @@ function needsOnlySlot({ deps, plan }: State, { resources, preemptible }: Needs)
  */
 function goesByRank(state: State, { needs, front: [head], size }: Queue): boolean {
   const { deps } = state;
+  if (head?.gang !== undefined) return false;
   const isPlain = needs.resources === undefined;
   if (deps.members.isAlone()) return isPlain;
   if (state.isRush(needs) || (isPlain && size() > countSlots(state))) return true;

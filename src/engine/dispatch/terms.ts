@@ -12,7 +12,7 @@ import type { TaskSpec } from "../../core/spec/spec.ts";
 import { requiredDirectory } from "../../core/task/sealed-environment.ts";
 import { type WallTimeDeps, whyOutlastsNode } from "../execution/wall-time.ts";
 import { withOwnFiles } from "../health/explain-health.ts";
-import type { Gangs } from "../query/gangs.ts";
+import type { Gangs, Vacancies } from "../query/gangs.ts";
 import { type ClaimOrderDeps, handoverWaitOf, sleeperWaitOf } from "./claim-order.ts";
 import { includesPart, type Part } from "./expectations.ts";
 import { timeLimitOf } from "./time-limit.ts";
@@ -31,21 +31,26 @@ export interface Situation {
   readonly home: NodeId | undefined;
 }
 
+const noVacancies: Vacancies = { members: [], nodes: [], hasBegun: false };
+
 export function termsOf(
   deps: TermsDeps,
   task: WaitingTask,
   record: TaskRecord,
-  { nodes, waitedMs, passedOver, home }: Situation,
+  situation: Situation,
 ): Terms {
+  const { nodes, passedOver, home } = situation;
   const { members } = deps;
   const { spec } = record.decided;
   const failedOn = deps.health.failedNodes.of(record);
   const willing = withOwnFiles(deps, record, nodes).filter(
     (node) => !endsSooner(deps, record, node),
   );
-  const gang = gangOf(deps, task);
+  const gang = task.gang && (deps.gangs.vacanciesOf(task.gang) ?? noVacancies);
+  // The other members wait already.
+  const waitedMs = gang?.hasBegun ? Infinity : situation.waitedMs;
   const sleeperWaitMs = sleeperWaitOf(deps, task, nodes);
-  // A gang may need every node, and holds the others while it waits.
+  // A gang may need every node.
   const mayYield = gang === undefined && waitedMs < retryYieldMs;
   const isTooEarlyFor = (node: NodeId): boolean =>
     (mayYield && yieldsRetry(node, willing, failedOn)) ||
@@ -54,7 +59,8 @@ export function termsOf(
     waitedMs < handoverWaitOf(deps, task)
       ? nodes
       : nodes.filter(
-          (node) => gang?.lacks(node) === false || isTooEarlyFor(node) || !willing.includes(node),
+          (node) =>
+            gang?.nodes.includes(node) === false || isTooEarlyFor(node) || !willing.includes(node),
         );
   const canPreempt = !isCleanupOfVictim(deps, spec);
   const skips = (node: NodeId, action: Action): boolean =>
@@ -71,7 +77,7 @@ export function termsOf(
   return {
     nodes,
     limit: timeLimitOf(deps, spec),
-    count: gang?.count,
+    count: gang && Math.max(1, gang.members.length),
     skips: ruledOut.length + passedOver.length > 0 || !canPreempt ? skips : undefined,
     penalty: (node) => 2 * doubtsAbout(node) + Number(node !== first),
     preferred: prefersOrigin ? (task.fast ?? record.origin) : undefined,
@@ -111,20 +117,4 @@ export function isCleanupOfVictim(
   { cleanupOf }: TaskSpec,
 ): boolean {
   return (cleanupOf && replica.live(cleanupOf.id)?.working.decided.spec.preemptible) === true;
-}
-
-/** The queued member stands for all that have no node yet. A node takes only one of them. */
-function gangOf({ replica, gangs }: TermsDeps, { gang }: WaitingTask) {
-  const standing = gang && gangs.standingOf(gang);
-  if (gang === undefined || standing?.kind !== "assembling") return undefined;
-  // A member of an earlier try can still be held on a node that was lost.
-  const current = replica.live(gang)?.published?.decided.spec.progress?.gang?.members ?? [];
-  const holders = current.flatMap((id) => {
-    const value = replica.live(id)?.working.decided.value;
-    return value?.phase === "CLAIMED" ? value.owner : [];
-  });
-  return {
-    count: Math.max(1, current.length - holders.length),
-    lacks: (node: NodeId) => standing.nodes.includes(node) && !holders.includes(node),
-  };
 }

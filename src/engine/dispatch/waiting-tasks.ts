@@ -209,7 +209,8 @@ function isBlocked({ replica, startGate }: WaitingDeps, { id }: WaitingTask): bo
 function waitingTask(deps: WaitingDeps, record: TaskRecord): WaitingTask {
   const { id, createdAt, fast } = record;
   const { spec, value } = record.decided;
-  const timeoutMs = spec.resources ? timeLimitOf(deps, spec).timeoutMs : Infinity;
+  const timeoutMs =
+    spec.resources || spec.member?.gang ? timeLimitOf(deps, spec).timeoutMs : Infinity;
   return {
     id,
     priority: spec.priority,
@@ -218,7 +219,7 @@ function waitingTask(deps: WaitingDeps, record: TaskRecord): WaitingTask {
     bottleneck: bottleneckOf(spec),
     needs: needsOf(spec),
     ...(fast !== undefined && value.n === 0 && { fast }),
-    ...(spec.member?.gang && { gang: spec.member.group }),
+    ...(spec.member?.gang && { gang: spec.member.group, gangSize: spec.member.gang.size }),
     ...timeoutClassOf(timeoutMs),
   };
 }

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../core/backoff.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { liveTry, verdictAtBarrier } from "../../core/gang/gang.ts";
 import type { TaskId } from "../../core/ids.ts";
@@ -27,7 +28,7 @@ interface GangBarrierDeps {
 }
 
 /** A node that disagrees with the gang's voters would otherwise claim and release without pause. */
-const releaseDelayMs = 100;
+const releaseBackoffMs = { first: 100, max: 30_000 };
 const quorumCheckMs = 5_000;
 const portsCheckMs = 50;
 
@@ -82,7 +83,8 @@ async function waitAtBarrier(
     if (exposed) return readyOn(go, { ...own, ...portVariables(exposed, "BLANKET_RANK0_") });
     await sleep(ports.clock, portsCheckMs);
   }
-  if (!starting.signal().aborted) await sleep(ports.clock, releaseDelayMs);
+  if (!starting.signal().aborted)
+    await sleep(ports.clock, backoffMs(releaseBackoffMs, attempt - 1));
   return { kind: "unstarted" };
 }
 

@@ -65,6 +65,7 @@ async function factsOf(deps: GangChangeDeps, group: TaskRecord, gang: GangTry): 
   return {
     seats,
     standing: startGate.blocker(group)?.kind === "group" ? gangs.standingOf(group.id) : undefined,
+    isStalled: gangs.isStalled(group.id),
     policy: { retry, onLost },
     now: Math.round(members.time()),
     random01: ports.random.float(),

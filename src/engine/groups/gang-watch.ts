@@ -18,17 +18,16 @@ interface GangWatchDeps {
   readonly groupDriver: GroupDriver;
 }
 
-/** Finds what no record of a gang announces: the end of a delay, or a paused type or workflow. */
+/** Finds what no record of a gang announces: a stall, the end of a delay, or a paused type. */
 const recheckMs = 1_000;
 
 /**
- * A gang's turn depends on all other gangs and on the membership. When one of those changes, this
- * queues the members that this node may now claim, and wakes the gangs that have gained or lost.
+ * A gang's standing depends on other gangs and on the membership. When it changes, this queues or
+ * withdraws the members, and wakes the gang's voters.
  */
 export function createGangWatch(deps: GangWatchDeps): Loop & Resettable {
   const { ports, replica, members, picker, gangs, groupDriver } = deps;
   let seen = new Map<TaskId, string>();
-  let queued = new Set<TaskId>();
   let cancel: (() => void) | undefined;
   let isRunning = false;
   let isQueued = false;
@@ -38,26 +37,21 @@ export function createGangWatch(deps: GangWatchDeps): Loop & Resettable {
     cancel?.();
     if (!isRunning) return;
     const before = seen;
-    const waiting = gangs.waiting();
     seen = new Map();
-    for (const { id, decided } of waiting) {
+    for (const { id, decided } of gangs.waiting()) {
       const standing = gangs.standingOf(id);
       const nodes = standing?.kind === "assembling" ? standing.nodes.join() : "";
-      seen.set(id, nodes);
-      if (nodes === before.get(id)) continue;
-      groupDriver.wake(id);
-      // In a pool, every member now waits for a permit, whichever node will claim it.
-      for (const member of decided.spec.progress?.gang?.members ?? []) picker.reconsider(member);
+      const ranks = decided.spec.progress?.gang?.members ?? [];
+      const key = `${ranks[0]} ${nodes}`;
+      seen.set(id, key);
+      if (gangs.isStalled(id) || key !== before.get(id)) groupDriver.wake(id);
+      if (key === before.get(id)) continue;
+      for (const member of ranks) {
+        if (nodes === "") picker.withdraw(member);
+        picker.reconsider(member);
+      }
     }
-    requeue(new Set(waiting.flatMap(({ id }) => gangs.memberFor(id) ?? [])));
     cancel = seen.size === 0 ? undefined : ports.clock.after(recheckMs, changed);
-  }
-
-  /** A member that stayed in the queue would make this node keep resources free for it. */
-  function requeue(claimable: Set<TaskId>): void {
-    for (const id of queued) if (!claimable.has(id)) picker.withdraw(id);
-    queued = claimable;
-    for (const id of claimable) picker.reconsider(id);
   }
 
   function changed(): void {

@@ -4,6 +4,7 @@ import { whyWaiting } from "../../core/placement/why.ts";
 import { excessOf, type Permit, type Pool, type Starts } from "../../core/pool/pool.ts";
 import { grant, settle } from "../../core/pool/step.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { gangOf } from "../../core/spec/kinds.ts";
 import { type Needs, needsKey, needsOf } from "../../core/spec/needs.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
@@ -143,8 +144,7 @@ function isWasted(deps: PlannerDeps, name: string, pool: Pool, holder: Holder): 
   if (record === undefined) return false;
   const blocker = deps.startGate.blocker(record);
   // Without a quorum the task cannot be changed, and may be claimed on the other side.
-  if (blocker !== undefined && blocker.kind !== "gang-elsewhere")
-    return blocker.kind !== "held" && blocker.kind !== "no-permit";
+  if (blocker !== undefined) return blocker.kind !== "held" && blocker.kind !== "no-permit";
   const own = needsOf(record.decided.spec);
   if (!canUsePermit(deps, own, deps.replica.rows.ownerOf(record))) return true;
   const isRival = (needs: Needs, owner: string) =>
@@ -153,7 +153,10 @@ function isWasted(deps: PlannerDeps, name: string, pool: Pool, holder: Holder): 
     hasFreeWorker(deps, needs);
   const rivals = deps.poolQueues.of(name)?.next(pool, isRival) ?? [];
   const [, , , , lane] = permit;
-  return rivals.some((rival) => rival.lane === lane);
+  const { spec } = record.decided;
+  // Room is kept for a gang only while it has all its permits, so it would starve otherwise.
+  const priorityMin = gangOf(spec) === undefined ? -Infinity : spec.priority + 1;
+  return rivals.some((rival) => rival.lane === lane && rival.priority >= priorityMin);
 }
 
 /** The tasks to consider for a permit, in order. */

@@ -69,7 +69,8 @@ function gangsWaiting({ gangs, named }: PoolViewDeps, name: string): readonly Ta
   return gangs.waiting().filter(({ id, decided: { spec } }) => {
     if (spec.concurrency?.pool !== name) return false;
     const isTooLarge = poolShortfall(spec, (pool) => named.get("pool", pool)) !== undefined;
-    return isTooLarge || gangs.standingOf(id)?.kind === "behind";
+    const kind = gangs.standingOf(id)?.kind;
+    return isTooLarge || kind === "behind" || kind === "capped";
   });
 }
 

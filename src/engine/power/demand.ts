@@ -1,4 +1,5 @@
 import type { TaskRecord } from "../../core/record/record.ts";
+import { gangOf } from "../../core/spec/kinds.ts";
 import { needsKey, needsOf } from "../../core/spec/needs.ts";
 import { permitRule } from "../../core/task/permit-rule.ts";
 import type { GpuCap } from "../dispatch/gpu-cap.ts";
@@ -50,13 +51,14 @@ export function* demandsFor(deps: DemandDeps, machines: readonly Wakeable[]): Ge
 export function lacksOnlyMachine(deps: DemandDeps, record: TaskRecord): boolean {
   const { startGate, gpuCap, gangs, replica } = deps;
   const { spec } = record.decided;
-  if (gpuCap.isReached({ owner: replica.rows.ownerOf(record), needs: spec })) return false;
+  const gang = gangOf(spec);
+  if (gpuCap.isReached({ owner: replica.rows.ownerOf(record), needs: spec, gang })) return false;
   const blocker = startGate.blocker(record);
-  if (blocker === undefined || blocker.kind === "gang-elsewhere") return true;
+  if (blocker === undefined) return true;
   // A pool grants no permit to a task that no running machine could run.
   if (blocker.kind === "no-permit") return hasFreePermit(deps, record);
   if (blocker.kind !== "restrained" || blocker.why !== "gang") return false;
-  return spec.member !== undefined && gangs.standingOf(spec.member.group)?.kind === "too-few";
+  return gang !== undefined && gangs.standingOf(gang)?.kind === "too-few";
 }
 
 function hasFreePermit(deps: DemandDeps, { decided: { spec } }: TaskRecord): boolean {

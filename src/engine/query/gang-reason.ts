@@ -3,6 +3,7 @@ import { liveTry } from "../../core/gang/gang.ts";
 import { describeNodes, describeTooFew } from "../../core/gang/lineup.ts";
 import { poolShortfall } from "../../core/gang/pool.ts";
 import { shortIdDigits } from "../../core/ids.ts";
+import { outlookOf } from "../../core/placement/kept-room.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -30,6 +31,7 @@ export interface GangReasonDeps extends PoolReasonDeps, ExplainHealthDeps {
   readonly members: Members;
   readonly workers: Workers;
   readonly gangs: Gangs;
+  readonly gpuCap: { why(record: TaskRecord): string | undefined };
   readonly keptRooms: KeptRooms;
 }
 
@@ -58,17 +60,50 @@ function whyNotGone(deps: GangReasonDeps, group: TaskRecord, gang: GangTry): str
         : describePausedType(spec.type);
     case "too-few":
       return whyTooFew(deps, group, gang, standing.eligible);
+    case "capped":
+      return whyCapped(deps, gang);
     case "behind":
-      return `the earlier gang ${standing.gang.slice(0, shortIdDigits)} goes first`;
-    case "assembling": {
-      const reserved = `${standing.reserved} of ${describeNodes(size)} reserved`;
-      const why =
-        standing.reserved === size
-          ? "its members are being prepared"
-          : (whyUnpermitted(deps, gang) ?? whyNoMore(deps, group, holderNames(deps, gang)));
-      return why === "" ? reserved : `${reserved}; ${why}`;
-    }
+      return `the earlier gang ${standing.gang.slice(0, shortIdDigits)} goes first in its pool`;
+    case "assembling":
+      if (standing.claimed === size) return "its members are being prepared";
+      return whyCapped(deps, gang) ?? whyUnpermitted(deps, gang) ?? whyNoRoom(deps, group, gang);
   }
+}
+
+function openMembers({ replica }: GangReasonDeps, gang: GangTry): readonly TaskRecord[] {
+  return gang.members
+    .flatMap((id) => replica.rows.get(id)?.record ?? [])
+    .filter(({ decided }) => decided.value.phase === "OPEN");
+}
+
+function whyCapped(deps: GangReasonDeps, gang: GangTry): string | undefined {
+  const [member] = openMembers(deps, gang);
+  return member && deps.gpuCap.why(member);
+}
+
+function whyNoRoom(deps: GangReasonDeps, group: TaskRecord, gang: GangTry): string {
+  const size = gang.members.length;
+  const ready = [...new Set([...holderNames(deps, gang), ...namesWithRoom(deps, group)])];
+  if (ready.length >= size) return `${describeNodes(size)} will start it in a moment`;
+  const why = whyNoMore(deps, group, ready);
+  const count = `${ready.length} of ${describeNodes(size)} ${ready.length === 1 ? "has" : "have"} room`;
+  return why === "" ? count : `${count}; ${why}`;
+}
+
+/** The nodes that could start a member now, if need be by stopping preemptible tasks. */
+function namesWithRoom(deps: GangReasonDeps, group: TaskRecord): readonly string[] {
+  const needs = needsOf(group.decided.spec);
+  const fault = clusterTypeFault(deps, needs);
+  const vacant = deps.gangs.vacanciesOf(group.id)?.nodes.map(deps.members.nameOf) ?? [];
+  const groups = withKeptRoom(deps, group, needs, workerGroups(deps, needs));
+  const rooms = deps.keptRooms.list().filter(({ record }) => record.id === group.id);
+  const now = deps.members.time();
+  return vacant.filter((name) => {
+    const room = rooms.find(({ nodeName }) => nodeName === name);
+    if (room !== undefined) return outlookOf(room.host(), room.kept(), now)?.blockers.length === 0;
+    const own = groups.filter(({ node }) => node === name);
+    return whyWaiting(needs, fault, own) === "";
+  });
 }
 
 function whyTooFew(deps: GangReasonDeps, group: TaskRecord, gang: GangTry, eligible: number) {
@@ -80,9 +115,9 @@ function whyTooFew(deps: GangReasonDeps, group: TaskRecord, gang: GangTry, eligi
 }
 
 function whyUnpermitted(deps: GangReasonDeps, gang: GangTry): string | undefined {
-  const member = gang.members
-    .flatMap((id) => deps.replica.rows.get(id)?.record ?? [])
-    .find((record) => deps.startGate.blocker(record)?.kind === "no-permit");
+  const member = openMembers(deps, gang).find(
+    (record) => deps.startGate.blocker(record)?.kind === "no-permit",
+  );
   return member && whyNoPermit(deps, member.decided.spec)?.text;
 }
 
@@ -93,7 +128,7 @@ function holderNames({ replica, members }: GangReasonDeps, gang: GangTry): reado
   });
 }
 
-/** Why none of the nodes without a member claims one. Empty if nothing prevents it. */
+/** Why none of the other nodes has room for a member. Empty if nothing prevents it. */
 function whyNoMore(deps: GangReasonDeps, group: TaskRecord, holders: readonly string[]): string {
   const needs = needsOf(group.decided.spec);
   const all = withKeptRoom(deps, group, needs, workerGroups(deps, needs));

@@ -1,29 +1,43 @@
+import { backoffMs } from "../../core/backoff.ts";
 import { liveTry } from "../../core/gang/gang.ts";
-import { type Contender, lineUp, rankFor, type Standing } from "../../core/gang/lineup.ts";
+import { type Contender, lineUp, type Standing } from "../../core/gang/lineup.ts";
 import { poolShortfall } from "../../core/gang/pool.ts";
 import { holdersOf, type Seat, seatOf } from "../../core/gang/seat.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { hasHome } from "../../core/placement/accounts.ts";
-import { needsGpus } from "../../core/placement/eligible.ts";
+import { isPermitted } from "../../core/pool/pool.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
-import { isClaimedBy } from "../../core/register/value.ts";
+import { gpuThousandthsOf } from "../../core/resources/resources.ts";
+import type { GangTry } from "../../core/spec/gang-try.ts";
+import { gangOf } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import { restraintOn } from "../../core/task/restraint.ts";
-import type { StartFacts } from "../../core/task/start-blocker.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import type { Workers } from "../execution/workers.ts";
 import { lacksDirectory } from "../health/explain-health.ts";
 import { leftBy } from "../health/left-to-others.ts";
-import { gpuCapOf } from "../membership/gpu-cap.ts";
+import { type GpusLeftDeps, gpusLeftFor } from "../membership/gpu-cap.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
-import type { Replica } from "../replica/replica.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 
-interface GangsDeps {
-  readonly ports: Pick<EnginePorts, "hash">;
+interface GangsDeps extends GpusLeftDeps {
+  readonly ports: Pick<EnginePorts, "hash" | "clock" | "random">;
   readonly options: EngineOptions;
   readonly replica: Replica;
   readonly named: NamedIndex;
   readonly members: Members;
+  readonly workers: Workers;
+}
+
+/** What a gang still lacks. */
+export interface Vacancies {
+  /** The members that no node has claimed, by rank. */
+  readonly members: readonly TaskId[];
+  /** The nodes that may claim one of them. There are none until all have their permits. */
+  readonly nodes: readonly NodeId[];
+  /** Whether another member has been claimed. */
+  readonly hasBegun: boolean;
 }
 
 /** This node's view of the gangs that wait to start. @see docs/protocol.md#gangs */
@@ -32,16 +46,28 @@ export interface Gangs {
   waiting(): readonly TaskRecord[];
   /** Undefined unless the gang waits to start, and may do so now. */
   standingOf(gang: TaskId): Standing | undefined;
-  /** The only member of the gang that this node may claim now. */
-  memberFor(gang: TaskId): TaskId | undefined;
-  /** Undefined if the task is no member of a gang, or is the one that this node may claim. */
-  blockerOf(task: TaskRecord): StartFacts["gang"];
+  /** Undefined unless the gang is assembling. */
+  vacanciesOf(gang: TaskId): Vacancies | undefined;
+  /** Whether some members have been claimed for a while, and no node claims the others. */
+  isStalled(gang: TaskId): boolean;
+  /** Whether the task is a member of a gang that is not assembling. */
+  holdsBack(task: TaskRecord): boolean;
   seatOf(member: TaskRecord | undefined): Seat;
   /** Call this when the standings may have changed. */
   invalidate(): void;
 }
 
+/**
+ * How long the first claims wait for the others. It grows, because an external worker claims without
+ * a plan, and would claim and release without pause.
+ */
+const stallBackoffMs = { first: 5_000, max: 300_000 };
+
+/** The claims of a gang when they last changed, and when they will have stalled (monotonic). */
+type Stalls = WeakMap<LiveTask, { readonly claims: string; readonly dueAt: number }>;
+
 export function createGangs(deps: GangsDeps): Gangs {
+  const stalls: Stalls = new WeakMap();
   let standings: ReadonlyMap<TaskId, Standing> | undefined;
   function standingOf(gang: TaskId): Standing | undefined {
     standings ??= lineUp(waiting(deps).flatMap((each) => contenderOf(deps, each) ?? []));
@@ -50,12 +76,11 @@ export function createGangs(deps: GangsDeps): Gangs {
   return {
     waiting: () => waiting(deps),
     standingOf,
-    memberFor: (gang) => memberFor(deps, gang, standingOf(gang)),
-    blockerOf({ id, decided: { spec } }) {
-      if (spec.member?.gang === undefined) return undefined;
-      const standing = standingOf(spec.member.group);
-      if (standing?.kind !== "assembling") return "nowhere";
-      return memberFor(deps, spec.member.group, standing) === id ? undefined : "elsewhere";
+    vacanciesOf: (gang) => vacanciesOf(deps, gang, standingOf(gang)),
+    isStalled: (gang) => isStalled(deps, stalls, gang),
+    holdsBack({ decided }) {
+      const gang = gangOf(decided.spec);
+      return gang !== undefined && standingOf(gang)?.kind !== "assembling";
     },
     seatOf: (member) => seatIn(deps, member),
     invalidate() {
@@ -85,18 +110,18 @@ function contenderOf(deps: GangsDeps, record: TaskRecord): Contender | undefined
   const isDecidable = (each: TaskRecord | undefined): boolean =>
     each !== undefined && members.whyUndecided(votersOf(each)) === undefined;
   if (![record, ...records].every(isDecidable)) return undefined;
-  const needs = needsOf(decided.spec);
   const seats = records.map((member) => seatIn(deps, member));
+  const eligible = nodesFor(deps, record, records);
+  const holders = holdersOf(seats, gang.refused);
   return {
     id,
     createdAt,
-    needs,
     priority: decided.spec.priority,
     pool: decided.spec.concurrency?.pool,
-    cappedOwner: cappedOwnerOf(deps, record),
+    isCapped: isCapped(deps, record, gang),
     size: seats.length,
-    eligible: nodesFor(deps, record, records),
-    holders: holdersOf(seats, gang.refused),
+    eligible,
+    claimed: eligible.filter((node) => holders.includes(node)).length,
   };
 }
 
@@ -116,9 +141,9 @@ function nodesFor(
   return withHome.length < ranks.length ? nodes : withHome;
 }
 
-function cappedOwnerOf(deps: GangsDeps, record: TaskRecord): string | undefined {
-  const hasGpus = needsGpus(record.decided.spec);
-  return hasGpus && gpuCapOf(deps) !== undefined ? deps.replica.rows.ownerOf(record) : undefined;
+function isCapped(deps: GangsDeps, record: TaskRecord, gang: GangTry): boolean {
+  const gpus = claimsOf(deps, gang).open.length * gpuThousandthsOf(record.decided.spec.resources);
+  return gpus > 0 && gpus > gpusLeftFor(deps, deps.replica.rows.ownerOf(record));
 }
 
 function seatIn({ members }: GangsDeps, member: TaskRecord | undefined): Seat {
@@ -126,16 +151,56 @@ function seatIn({ members }: GangsDeps, member: TaskRecord | undefined): Seat {
   return seatOf(member, { awayMs: members.awayMs, bootOf });
 }
 
-function memberFor(
-  { options, replica }: GangsDeps,
+/** A worker has a member from the moment when this node proposes the claim. */
+function claimsOf({ options, replica, workers }: GangsDeps, { members }: GangTry) {
+  const holders: NodeId[] = [];
+  const open: TaskRecord[] = [];
+  const own = new Set(workers.list().map(({ task }) => task));
+  for (const record of members.flatMap((id) => replica.live(id)?.published ?? [])) {
+    const { value } = record.decided;
+    if (own.has(record.id)) holders.push(options.nodeId);
+    if (value.phase === "CLAIMED") holders.push(value.owner);
+    else if (value.phase === "OPEN" && !own.has(record.id)) open.push(record);
+  }
+  return { holders, open };
+}
+
+function vacanciesOf(
+  deps: GangsDeps,
   id: TaskId,
   standing: Standing | undefined,
-): TaskId | undefined {
-  const group = replica.live(id)?.published;
-  const members = group && liveTry(group.decided)?.members;
-  if (members === undefined || standing?.kind !== "assembling") return undefined;
-  const values = members.map((member) => replica.live(member)?.working.decided.value);
-  if (values.some((value) => isClaimedBy(value, options.nodeId))) return undefined;
-  const isOpen = values.map((value) => value?.phase === "OPEN");
-  return members[rankFor(options.nodeId, standing.nodes, isOpen) ?? -1];
+): Vacancies | undefined {
+  const decided = deps.replica.live(id)?.published?.decided;
+  const gang = decided && liveTry(decided);
+  if (gang === undefined || standing?.kind !== "assembling") return undefined;
+  const { holders, open } = claimsOf(deps, gang);
+  const rule = decided?.spec.concurrency;
+  const pool = rule && deps.named.get("pool", rule.pool);
+  const hasPermits = !rule || open.every((record) => pool && isPermitted(pool, record));
+  return {
+    members: open.map((record) => record.id),
+    nodes: hasPermits ? standing.nodes.filter((node) => !holders.includes(node)) : [],
+    hasBegun: holders.length > 0,
+  };
+}
+
+function isStalled(deps: GangsDeps, stalls: Stalls, id: TaskId): boolean {
+  const { ports, replica } = deps;
+  const task = replica.live(id);
+  const gang = task?.published && liveTry(task.published.decided);
+  if (task === undefined || gang === undefined) return false;
+  const seats = gang.members.map((member) => seatIn(deps, replica.live(member)?.published));
+  const holders = holdersOf(seats, gang.refused);
+  const attempts = seats.map((seat, rank) =>
+    holders[rank] && "attempt" in seat ? seat.attempt : 0,
+  );
+  if (!attempts.includes(0) || attempts.every((attempt) => attempt === 0)) return false;
+  const claims = `${gang.number} ${attempts.join()}`;
+  const now = ports.clock.monotonic();
+  const known = stalls.get(task);
+  if (known?.claims === claims) return now >= known.dueAt;
+  // Two gangs that hold each other's nodes must not both let go at once, and then do it again.
+  const waitMs = backoffMs(stallBackoffMs, Math.max(...attempts) - 1) * (1 + ports.random.float());
+  stalls.set(task, { claims, dueAt: now + waitMs });
+  return false;
 }

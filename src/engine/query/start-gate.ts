@@ -68,7 +68,7 @@ export function createStartGate(deps: StartGateDeps): StartGate {
     isRecovering: unrecorded.has(record.id),
     cleanup: cleanupBlocker(deps, record),
     restraint: restraintOn(record, (id) => deps.replica.live(id)?.published),
-    gang: deps.gangs.blockerOf(record),
+    awaitsGang: deps.gangs.holdsBack(record),
   });
   return {
     blocker: (record) => startBlocker(record, factsOf(record)),

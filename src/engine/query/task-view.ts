@@ -6,14 +6,13 @@ import { describeFeatures } from "../../core/features.ts";
 import { openQuestions } from "../../core/group/approval.ts";
 import { groupView } from "../../core/group/counts.ts";
 import { describeStatus, groupStatus } from "../../core/group/status.ts";
-import type { TaskId } from "../../core/ids.ts";
 import { isSaving } from "../../core/output/checkpoint-paths.ts";
 import { waitingCause, whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import { describeDependencies, unended } from "../../core/spec/dependency.ts";
 import { isGroup, isGang } from "../../core/spec/kinds.ts";
-import { type Needs, needsOf } from "../../core/spec/needs.ts";
+import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { typeVersionOf, type TaskFiles, submittedFileOf } from "../../core/spec/submitted-file.ts";
 import { runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
@@ -75,7 +74,6 @@ interface PresenterDeps extends NoticesDeps, GangReasonDeps, ScheduleChangesDeps
   readonly memberStates: MemberStates;
   readonly stalls: Stalls;
   readonly explainPreemption: ExplainPreemption;
-  readonly gpuCap: { why(id: TaskId, owner: string, needs: Needs): string | undefined };
   /** Lasts for one call of `show` or `showAll`. */
   readonly submitters: SubmittersCache;
 }
@@ -280,7 +278,7 @@ function whyQueued(deps: PresenterDeps, record: TaskRecord, awaitsPermit: boolea
 /** The cap comes first if the task would wait for it even with a free card. */
 function withCap(deps: PresenterDeps, record: TaskRecord, reason: Reason | null): Reason | null {
   if (reason !== null && !busyCauses.has(reason.cause)) return reason;
-  const text = deps.gpuCap.why(record.id, deps.replica.rows.ownerOf(record), record.decided.spec);
+  const text = deps.gpuCap.why(record);
   return text === undefined ? reason : { cause: "gpu-cap", text };
 }
 

@@ -25,21 +25,15 @@ export const gangBugs: Bugs = {
       },
       {
         file: "src/engine/query/gangs.ts",
-        text: "values.some((value) => isClaimedBy(value, options.nodeId))",
-        fault: "false",
+        text: "standing.nodes.filter((node) => !holders.includes(node))",
+        fault: "standing.nodes",
       },
     ],
   },
-  "gangs-unordered": {
-    what: "a gang keeps the nodes that an earlier gang needs (F57)",
+  "gang-stalls": {
+    what: "a gang keeps its claims although no node takes its other members (F57)",
     story: "competing-gangs",
-    changes: [
-      {
-        file: "src/core/gang/lineup.ts",
-        text: "if (!wantedBy.has(node)) wantedBy.set(node, gang.id);",
-        fault: "",
-      },
-    ],
+    changes: [{ file: "src/core/gang/advance.ts", text: " && !isStalled", fault: "" }],
   },
   "checkpoint-dropped": {
     what: "the next try of a gang starts without the checkpoints of the last (F68)",
@@ -49,17 +43,6 @@ export const gangBugs: Bugs = {
         file: "src/engine/groups/retry/member-checkpoints.ts",
         text: "return { ...member, checkpoint: passedOn(checkpoint) };",
         fault: "return member;",
-      },
-    ],
-  },
-  "hopeless-gang": {
-    what: "a gang reserves nodes although there are too few (F57)",
-    story: "competing-gangs",
-    changes: [
-      {
-        file: "src/core/gang/lineup.ts",
-        text: "if (eligible.length < size) return",
-        fault: "if (false) return",
       },
     ],
   },

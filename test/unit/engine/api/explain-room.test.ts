@@ -92,7 +92,8 @@ describe("a task for which room is kept", () => {
     expect((await add("small", gpus(1))).reason).toContain(gang.id.slice(0, 8));
     await at((control) => control.cancel(first.id));
     await pass(2_000);
-    expect((await why(gang)).keptRoom).toMatchObject({ nodes: nodes.slice(1), startsBy });
+    nodes[0].blockers = [];
+    expect((await why(gang)).keptRoom).toMatchObject({ nodes, startsBy });
   });
 });
 

@@ -53,14 +53,13 @@ test("a gang of one runs on a node without peers", async () => {
 });
 
 test("no member starts while a node is busy, and why says so", async () => {
-  const { occupy, job, says, cancel, ended, runsOf, at } = await startCluster();
+  const { occupy, job, says, cancel, ended, runsOf, at, holders } = await startCluster();
   const busy = await occupy("badger");
   const gang = await job("g", { gang: 3 });
-  await says(gang, /^2 of 3 nodes reserved; the slot on badger is busy$/);
+  await says(gang, /^2 of 3 nodes have room; the slot on badger is busy$/);
   const why = await at((control) => control.why(gang.id));
   expect(why.task).toMatchObject({ state: "WAITING", group: { waiting: 3, running: 0 } });
-  expect(why.nodes.filter(({ reason }) => reason.includes("reserved")).length).toBe(2);
-  expect(runsOf("g")).toEqual([]);
+  expect([runsOf("g"), await holders(gang)]).toEqual([[], []]);
   await cancel(busy);
   expect((await ended(gang)).state).toBe("SUCCESS");
 });
@@ -95,14 +94,14 @@ test("gangs that compete for the same nodes run one after another", async () => 
   expect(runs.map(({ label }) => label[1]).join("")).toBe("000112223344455");
 });
 
-test("an earlier gang takes the nodes of a later one that has not started", async () => {
+test("a gang of higher priority takes the room of one that has not started", async () => {
   const { occupy, job, says, ended, cancel, runs } = await startCluster();
   const busy = await occupy("badger");
   const low = await job("low", { gang: 3 });
   await says(low, /^2 of 3/);
   const high = await job("high", { gang: 3, priority: 5 });
   await says(high, /^2 of 3/);
-  await says(low, new RegExp(`earlier gang ${high.id.slice(0, 8)}`));
+  await says(low, new RegExp(`kept for task ${high.id.slice(0, 8)}`));
   await cancel(busy);
   expect((await ended(low)).group).toMatchObject({ succeeded: 3, gang: { tries: 1 } });
   expect(runs.map(({ label }) => label[0]).join("")).toBe("ohhhlll");
