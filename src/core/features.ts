@@ -94,6 +94,9 @@ export const timeoutMaxFeature = "timeout-max";
 /** A node gives a task no timeout by default, and its allocations serve such tasks. */
 export const untimedFeature = "untimed";
 
+/** A node stops a preemptible attempt that has outlived `timeout_max` for any other owner's task. */
+export const overdueFeature = "overdue";
+
 /** The oldest release whose nodes may run beside this one. */
 export const baselineRelease = { version: "0.5.0", commit: "703436e2" } as const;
 
@@ -186,6 +189,7 @@ export const supportedFeatures: readonly string[] = [
   sizesFeature,
   foreverFeature,
   diskAlertsFeature,
+  overdueFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

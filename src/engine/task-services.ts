@@ -9,6 +9,7 @@ import { createFairShare } from "./dispatch/fair-share.ts";
 import { createGpuCap } from "./dispatch/gpu-cap.ts";
 import { createKeptRooms } from "./dispatch/kept-rooms.ts";
 import { createLocalWorkers } from "./dispatch/local-workers.ts";
+import { createHandovers } from "./dispatch/overdue.ts";
 import { type Picker, createPicker } from "./dispatch/picker.ts";
 import { createPreempter } from "./dispatch/preempter.ts";
 import { createAbsentAccounts } from "./execution/absent-accounts.ts";
@@ -25,6 +26,7 @@ import { createReaderSearch } from "./groups/output-readers.ts";
 import { createPlans } from "./groups/plans.ts";
 import { createHealth } from "./health/health.ts";
 import type { NodeServices } from "./node-services.ts";
+import { stopsForPermits } from "./pools/overdue-holders.ts";
 import { createPoolQueues } from "./pools/pool-queues.ts";
 import { createGangs } from "./query/gangs.ts";
 import { createMemberStates } from "./query/member-states.ts";
@@ -156,6 +158,7 @@ function createDispatchServices(
       { ...node, runs, fairShare, gangs },
       { lists: () => picker.lists(), entryOf: (id) => picker.entryOf(id) },
     ),
+    handovers: createHandovers(node),
     keptRooms: createKeptRooms({ ...node, gangs, startGate }),
     explainPreemption: createExplainPreemption(node),
     runs: lifecycle.add(runs),
@@ -168,14 +171,13 @@ function createDispatchServices(
     awaitPermit: (task) => poolQueues.touch(task.working),
   });
   const placing = { ...execution, plans: createPlans(node), picker: lifecycle.add(picker) };
-  const dispatch = { ...placing, nodesOfReaders: createReaderSearch(placing) };
+  const dispatch = { ...placing, poolQueues, nodesOfReaders: createReaderSearch(placing) };
   const claimer = lifecycle.add(createClaimer(dispatch));
-  const preempter = lifecycle.add(createPreempter(dispatch));
+  const preempter = lifecycle.add(createPreempter(dispatch, () => stopsForPermits(dispatch)));
   const completer = createCompleter(dispatch);
 
   return {
     ...dispatch,
-    poolQueues,
     completer,
     presenter: createTaskPresenter(execution),
     localWorkers: createLocalWorkers(dispatch),

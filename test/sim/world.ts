@@ -82,6 +82,7 @@ export interface Plan {
   /** By the name of the machine, if they are not alike. */
   readonly capacities?: Readonly<Record<string, Capacity>>;
   readonly gpusPerOwner?: number | undefined;
+  readonly timeoutMsMax?: number | undefined;
 }
 
 const ops = { kind: "webhook", url: "http://127.0.0.1/", format: "json" } as const;
@@ -151,6 +152,7 @@ export function createWorld(
         asStored,
         accounts: createFakeAccounts(undefined, (path) => hasDirectory(name, path)),
         gpusPerOwner: (plan ?? additions).gpusPerOwner,
+        timeoutMsMax: plan?.timeoutMsMax,
         drivers: (_clock, runner) => [createCrontabDriver(runner, "user")],
         wrapFiles: watchCheckpoints(judge, trace, name, additions.hasPreemption),
         transfers: additions.hasLargeUploads

@@ -98,7 +98,7 @@ export const configFileSchema = Type.Object(
       Type.Unsafe<number | string>({
         type: ["number", "string"],
         description:
-          "The [longest timeout](sharing.md#limit-run-times) for people and tokens that are not admins, such as `3d`. Preemptible tasks are exempt. Set it on every node.",
+          "The [longest timeout](sharing.md#limit-run-times) for people and tokens that are not admins, such as `3d`. Preemptible tasks may run longer, but then make way for everybody. Set it on every node.",
         unset: "no limit",
       }),
     ),

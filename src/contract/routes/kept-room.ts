@@ -11,7 +11,10 @@ const Blocker = Type.Object({
   type: Type.String(),
   owner: Type.String({ examples: ["ada"] }),
   startedAt: orNull(Rfc3339, "Null until its command has started."),
-  deadline: orNull(Rfc3339, "When it times out; null before its start, or without a time limit."),
+  deadline: orNull(
+    Rfc3339,
+    "When it times out or must make way; null before its start, or without a time limit.",
+  ),
 });
 
 export const KeptRoom = Type.Object(

@@ -30,7 +30,7 @@ export interface Blocker {
   readonly type: string;
   readonly owner: string;
   readonly startedAt: string | null;
-  /** When it times out; null before its start, or without a time limit. */
+  /** When it times out or must make way; null before its start, or without a time limit. */
   readonly deadline: string | null;
 }
 

@@ -20,6 +20,14 @@ export interface TimeLimit {
 
 export const noTimeLimit: TimeLimit = { timeoutMs: Infinity, graceMs: 0 };
 
+/** The time for which `timeout_max` lets a preemptible attempt run. After it, that is overdue. */
+export interface Allowance {
+  readonly owner: string;
+  /** Unix milliseconds. */
+  readonly endsAt: number;
+  readonly isOver: boolean;
+}
+
 /** An attempt that has a place on a node. */
 export interface Occupant {
   readonly id: TaskId;
@@ -31,6 +39,7 @@ export interface Occupant {
   /** Unix milliseconds. Undefined until its command has started. */
   readonly startedAt?: number | undefined;
   readonly isPreemptible?: boolean;
+  readonly allowance?: Allowance | undefined;
 }
 
 /** An attempt whose place is not known yet. */
@@ -67,14 +76,24 @@ function roomBeside({ idle }: EmptyHost, occupants: readonly Occupant[]): Room {
 /** Gives each attempt a slot and resources, as its node would. */
 export function withArrivals(host: Host, arrivals: readonly Arrival[]): Host {
   const occupants = [...host.occupants];
-  for (const { id, priority, limit, startedAt, isPreemptible = false, needs, gpus } of arrivals) {
+  for (const arrival of arrivals) {
+    const {
+      id,
+      priority,
+      limit,
+      startedAt,
+      isPreemptible = false,
+      allowance,
+      needs,
+      gpus,
+    } = arrival;
     const slots = freeSlotsFor({ slots: host.slots, occupants }, needs);
     const amounts = needs.resources ?? {};
     const reserved =
       gpus === undefined && "gpus" in amounts
         ? planReservation(needs, roomBeside(host, occupants))
         : { amounts, ...(gpus && { gpus }) };
-    occupants.push({ id, priority, limit, startedAt, isPreemptible, slots, reserved });
+    occupants.push({ id, priority, limit, startedAt, isPreemptible, allowance, slots, reserved });
   }
   return hostWith(host, occupants);
 }

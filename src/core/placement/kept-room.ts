@@ -17,7 +17,7 @@ import {
   type TimeLimit,
   without,
 } from "./host.ts";
-import { type Claimant, mayPreempt } from "./preemption.ts";
+import { type Claimant, makesWayAt, mayPreempt } from "./preemption.ts";
 
 /** Most tasks end long before their timeouts, so a longer one would often delay the large task. */
 export const backfillMsMax = 3_600_000;
@@ -126,18 +126,19 @@ export function outlookOf(node: Host, kept: KeptRoom, now: number): Outlook | un
   const host = beforeStops(node);
   const victims = host.occupants.filter((each) => canPreempt && mayPreempt(task, each));
   const rest = without(host, victims);
-  const ending = firstToEnd(rest, task, (each) => timeoutAt(each, now));
+  const ending = firstToEnd(rest, task, (each) => deadlineFor(kept, each, now));
   if (ending === undefined) return undefined;
   const blockers = fewestToEnd(rest, ending, (left) => fits(left, task.needs));
-  const ends = blockers.map((each) => deadlineOf(each) + longestStopMs(each.limit.graceMs));
+  const ends = blockers.map((each) => deadlineFor(kept, each) + longestStopMs(each.limit.graceMs));
   const stopMs = Math.max(0, ...victims.map(({ limit }) => longestStopMs(limit.graceMs)));
   const isOverdue = ends.some((end) => end < now);
   return { blockers, victims, startsBy: isOverdue ? Infinity : Math.max(now, ...ends) + stopMs };
 }
 
-/** Infinity unless the attempt has started and has a timeout. */
-export function deadlineOf(occupant: Occupant): number {
-  return timeoutAt(occupant, Infinity);
+/** When the attempt times out, or has to make way for the task. Infinity if that is not known. */
+export function deadlineFor(kept: KeptRoom, occupant: Occupant, startsAt = Infinity): number {
+  const stoppedAt = kept.canPreempt ? makesWayAt(kept.task, occupant) : Infinity;
+  return Math.min(timeoutAt(occupant, startsAt), stoppedAt);
 }
 
 function timeoutAt({ startedAt, limit }: Occupant, startsAt: number): number {
@@ -147,7 +148,7 @@ function timeoutAt({ startedAt, limit }: Occupant, startsAt: number): number {
 type EndOf = (occupant: Occupant) => number;
 
 function roomAt(host: Host, task: Claimant, endOf: EndOf): number | undefined {
-  const leavesAt: EndOf = (each) => (mayPreempt(task, each) ? 0 : endOf(each));
+  const leavesAt: EndOf = (each) => Math.min(makesWayAt(task, each), endOf(each));
   const ending = firstToEnd(host, task, leavesAt);
   return ending && Math.max(0, ...ending.map(leavesAt));
 }

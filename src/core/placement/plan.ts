@@ -6,7 +6,6 @@ import type { NodeId, TaskId } from "../ids.ts";
 import { gpuThousandthsOf } from "../resources/resources.ts";
 import type { Keeping } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
-import { needsKey } from "../spec/needs.ts";
 import { addCount } from "../stats/histogram.ts";
 import { needsGpus } from "./eligible.ts";
 import { comparePreemptible } from "./fair-share.ts";
@@ -35,6 +34,7 @@ import {
   type Place,
   takenPlaceOn,
 } from "./places.ts";
+import { claimantKey, isClosedTo } from "./preemption.ts";
 import {
   compareFairly,
   comparePick,
@@ -188,7 +188,7 @@ function compareInLine({ shares, turns }: PlanInput, a: WaitingTask, b: WaitingT
 function candidateOf({ input, kinds }: Draft, entry: WaitingTask): Candidate {
   const terms = input.termsOf(entry);
   const { timeoutMs, graceMs } = terms.limit;
-  const key = `${needsKey(entry.needs)} ${entry.priority} ${timeoutMs} ${graceMs}`;
+  const key = `${claimantKey(entry)} ${timeoutMs} ${graceMs}`;
   const kind = kinds.get(key) ?? kinds.size;
   kinds.set(key, kind);
   return { entry, kind, ...entry, ...terms };
@@ -242,7 +242,9 @@ function placesOf(which: "free" | "taken", draft: Draft, task: Candidate, open: 
     const cache = site[which];
     if (cache[task.kind] === undefined) {
       const isAllowed = (host: Host): boolean =>
-        site.keeps.every(({ keep }) => !isKeptFrom(keep, host, task, draft.input.now));
+        site.keeps
+          .filter(({ keep }) => isKeptFrom(keep, host, task, draft.input.now))
+          .every(({ keep }) => isClosedTo(keep.task, site.host, host));
       cache[task.kind] = placeOn(site.host, task, isAllowed) ?? null;
     }
     const place = cache[task.kind];
@@ -276,10 +278,9 @@ function comparePlacesFor(draft: Draft, task: Candidate): (a: Place, b: Place) =
 function mayStop({ unplaced }: Draft, task: Candidate, { host, victims }: Place): boolean {
   if (task.skips?.(host.id, "stop")) return false;
   const rest = without(host, victims);
-  return !unplaced.some(
-    ({ needs, nodes, skips }) =>
-      fits(rest, needs) && nodes.includes(host.id) && !skips?.(host.id, "start"),
-  );
+  return unplaced
+    .filter(({ nodes, skips }) => nodes.includes(host.id) && !skips?.(host.id, "start"))
+    .every((other) => !fits(rest, other.needs) || isClosedTo(other, host, rest));
 }
 
 function start(draft: Draft, task: Candidate, { host, victims, isReady }: Place): void {

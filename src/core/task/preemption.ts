@@ -14,6 +14,13 @@ export function isToldToStop({ preemption, decided: { value } }: TaskRecord, att
   return preemption?.attempt === attempt || (value.n === attempt && isStopping(value));
 }
 
+/** When the last attempt outlives `timeout_max`. Undefined if it never has to make way for that. */
+export function overdueAt({ decided: { spec, value }, started }: TaskRecord): number | undefined {
+  const at = started[value.n]?.at;
+  if (!spec.preemptible || spec.timeoutMsMax === undefined || at === undefined) return undefined;
+  return at + spec.timeoutMsMax;
+}
+
 export function describePreempter({ by, drain }: Preemption): string {
   return drain === undefined ? `task ${by.slice(0, 8)}` : `the drain of ${drain}`;
 }
@@ -25,7 +32,9 @@ export function describePreempter({ by, drain }: Preemption): string {
 export function withPreemption(record: TaskRecord, outcome: Outcome): Outcome {
   const preemption = currentPreemption(record);
   if (preemption === undefined || outcome.kind !== "stopped") return outcome;
+  const isOverdue = !preemption.drain && (overdueAt(record) ?? Infinity) <= outcome.at;
   const notes = [
+    ...(isOverdue ? ["ran longer than timeout_max"] : []),
     ...(outcome.isKilled ? ["killed when its --kill-grace ran out"] : []),
     ...checkpointNotes(record, outcome),
   ];

@@ -3,7 +3,7 @@
 import type { TaskCause } from "../../core/causes.ts";
 import type { Blocker, KeptForOther, Why } from "../../core/placement/explanation.ts";
 import type { Occupant } from "../../core/placement/host.ts";
-import { advisedTimeoutMs, deadlineOf, outlookOf } from "../../core/placement/kept-room.ts";
+import { advisedTimeoutMs, deadlineFor, outlookOf } from "../../core/placement/kept-room.ts";
 import { mayPreempt } from "../../core/placement/preemption.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -68,13 +68,17 @@ function outlookOn(deps: ExplainRoomDeps, room: AnnouncedRoom) {
   });
   return {
     node: room.nodeName,
-    blockers: outlook.blockers.flatMap((each) => blockerOf(deps, each) ?? []),
+    blockers: outlook.blockers.flatMap((each) => blockerOf(deps, room, each) ?? []),
     startsBy: knowsGraces ? outlook.startsBy : Infinity,
   };
 }
 
 /** Has only fields that `privateTask` shows to everyone. */
-function blockerOf(deps: ExplainRoomDeps, occupant: Occupant): Blocker | undefined {
+function blockerOf(
+  deps: ExplainRoomDeps,
+  room: AnnouncedRoom,
+  occupant: Occupant,
+): Blocker | undefined {
   const record = deps.replica.live(occupant.id)?.working;
   if (record === undefined) return undefined;
   const { type } = record.decided.spec;
@@ -85,7 +89,7 @@ function blockerOf(deps: ExplainRoomDeps, occupant: Occupant): Blocker | undefin
     type,
     owner: deps.replica.rows.ownerOf(record),
     startedAt: timeOrNull(occupant.startedAt ?? Infinity),
-    deadline: timeOrNull(deadlineOf(occupant)),
+    deadline: timeOrNull(deadlineFor(room.kept(), occupant)),
   };
 }
 

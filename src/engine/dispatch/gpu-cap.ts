@@ -43,6 +43,8 @@ export interface GpuCap {
   isReached(task: Owned): boolean;
   /** For a queued task. The owner's earlier tasks count too. */
   admits(task: WaitingTask): boolean;
+  /** The same for a task that is in no queue yet. */
+  wouldAdmit(task: WaitingTask): boolean;
   /** Undefined unless the cap holds the task back. */
   why(record: TaskRecord): string | undefined;
   /** Call this whenever the queues or the running tasks may differ. */
@@ -82,6 +84,11 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     admittedAt.set(task, since);
     return clock.monotonic() - since >= stuckAfterMs;
   }
+  const admittedOf = (owner: string, queues: ReturnType<Queued["lists"]>) =>
+    withinCap(firstOf(deps, queues, owner), gpusLeftFor(deps, owner), {
+      amountOf: (each) => amountOf(deps, each),
+      isStuck,
+    });
   deps.runs.onFinish((id) => {
     const spec = deps.replica.live(id)?.working.decided.spec;
     if (spec && applies(spec)) leftAt = clock.monotonic();
@@ -93,15 +100,12 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     admits(task) {
       const { owner, needs } = task;
       if (!applies(needs)) return true;
-      const first =
-        admitted.get(owner) ??
-        withinCap(firstOf(deps, lists(), owner), gpusLeftFor(deps, owner), {
-          amountOf: (each) => amountOf(deps, each),
-          isStuck,
-        });
+      const first = admitted.get(owner) ?? admittedOf(owner, lists());
       admitted.set(owner, first);
       return first.some((each) => planId(each) === planId(task));
     },
+    wouldAdmit: (task) =>
+      !applies(task.needs) || admittedOf(task.owner, [...lists(), [task]]).includes(task),
     why(record) {
       const { spec } = record.decided;
       const task = { owner: deps.replica.rows.ownerOf(record), needs: spec, gang: gangOf(spec) };

@@ -21,6 +21,7 @@ import type { EngineOptions } from "../base/ports.ts";
 import { needsKeeper, type Workers } from "../execution/workers.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { Members } from "../membership/members.ts";
+import { allowanceOf } from "./overdue.ts";
 import { type TimeLimitDeps, timeLimitOf } from "./time-limit.ts";
 
 export interface HostsDeps extends TimeLimitDeps {
@@ -130,6 +131,7 @@ function attemptOf(deps: HostsDeps, record: TaskRecord): Omit<Occupant, "slots" 
     limit: timeLimitOf(deps, spec, started),
     startedAt: started?.at,
     isPreemptible: spec.preemptible === true && !isGivenUp,
+    allowance: allowanceOf(deps, record),
   };
 }
 

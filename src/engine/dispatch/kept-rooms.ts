@@ -53,7 +53,8 @@ function roomsOfGang(deps: KeptRoomsDeps, record: TaskRecord, nodes: readonly No
 function announcedRoom(deps: KeptRoomsDeps, record: TaskRecord, node: NodeId): AnnouncedRoom {
   const { spec } = record.decided;
   const gang = isGang(spec) ? record.id : undefined;
-  const task = { needs: needsOf(spec), priority: spec.priority, gang };
+  const owner = deps.replica.rows.ownerOf(record);
+  const task = { needs: needsOf(spec), priority: spec.priority, owner, gang };
   const canPreempt = !isCleanupOfVictim(deps, spec);
   let host: Host | undefined;
   let kept: KeptRoom | undefined;

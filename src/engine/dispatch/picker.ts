@@ -44,6 +44,7 @@ export interface Picker extends Omit<WaitingTasks, "queues" | "takeOut" | "dropB
   /** A free worker for a new task, unless a waiting task needs it, or another node is better. */
   freeWorkerFor(needs: Needs, spec?: TaskSpec): Worker | undefined;
   readonly nodeForInputs: Planner["nodeForInputs"];
+  readonly wouldStart: Planner["wouldStart"];
   /** This node's part of a new plan. */
   plannedHere(): readonly Start[];
   /** Whether a waiting task could use this node's GPUs, if they were free. */
@@ -93,6 +94,10 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
     nodeForInputs(needs, named) {
       refresh(state);
       return planner.nodeForInputs(needs, named);
+    },
+    wouldStart(tasks) {
+      refresh(state);
+      return planner.wouldStart(tasks);
     },
     plannedHere() {
       refresh(state);

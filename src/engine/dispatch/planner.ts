@@ -61,6 +61,8 @@ export interface Planner {
    * task would have to wait.
    */
   nodeForInputs(needs: Needs, named: NodeId | undefined): NodeId | undefined;
+  /** Those of these tasks, which are in no queue, that would get their places if they were. */
+  wouldStart(tasks: readonly WaitingTask[]): ReadonlySet<WaitingTask>;
   /** Whether this node's part may change because the task's record has changed. */
   dependsOn(id: TaskId): boolean;
   /** Milliseconds until this node may have to step in for another. */
@@ -132,6 +134,7 @@ export function createPlanner(
         preferred: named,
         penalty: (node) => Number(node !== named && !needsGpus(needs)),
       }),
+    wouldStart: (tasks) => wouldStart(state, tasks),
     dependsOn: (id) =>
       state.plan.starts.some(({ node }) => node !== options.nodeId) ||
       [...state.plan.keeps.values()].some(({ task }) => task.id === id),
@@ -217,6 +220,10 @@ function termsOfQueued(state: State, task: WaitingTask): Terms {
     home: queue && goesByRank(state, queue) ? deps.options.nodeId : claimant,
   });
   state.hasSkips ||= terms.skips !== undefined;
+  return withCapLeft(deps, task, terms);
+}
+
+function withCapLeft(deps: PlannerDeps, task: WaitingTask, terms: Terms): Terms {
   if (!deps.gpuCap.applies(task.needs)) return terms;
   return { ...terms, capLeft: gpusLeftFor(deps, task.owner) };
 }
@@ -312,5 +319,30 @@ function nodeForNew(state: State, needs: Needs, wishes: Omit<Terms, "limit">): N
     queues: [...input.queues, [last]],
     termsOf: (task) => (task === last ? terms : input.termsOf(task)),
   });
-  return starts.find(({ task }) => task === last)?.node;
+  return starts.find(({ task, victims }) => task === last && victims.length === 0)?.node;
+}
+
+function wouldStart(state: State, tasks: readonly WaitingTask[]): ReadonlySet<WaitingTask> {
+  const { deps } = state;
+  const input = inputOf(state);
+  const terms = new Map<WaitingTask, Terms>();
+  for (const task of tasks) {
+    const record = deps.replica.live(task.id)?.working;
+    const nodes = nodesFor(state, task.needs);
+    const situation = {
+      nodes,
+      waitedMs: Infinity,
+      passedOver: [],
+      home: undefined,
+      assumesPermits: true,
+    };
+    if (record) terms.set(task, withCapLeft(deps, task, termsOf(deps, task, record, situation)));
+  }
+  const { starts } = planPlacements({
+    ...input,
+    queues: [...input.queues, ...Array.from(terms.keys(), (task) => [task])],
+    termsOf: (task) => terms.get(task) ?? input.termsOf(task),
+  });
+  const placesOf = (task: WaitingTask) => starts.filter((start) => start.task === task).length;
+  return new Set(tasks.filter((task) => placesOf(task) >= (terms.get(task)?.count ?? 1)));
 }

@@ -1,6 +1,6 @@
 import { backoffMs } from "../../core/backoff.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { Start } from "../../core/placement/plan.ts";
+import type { Occupant } from "../../core/placement/host.ts";
 import type { Preemption, TaskRecord } from "../../core/record/record.ts";
 import { yieldsToDrain } from "../../core/task/preemption.ts";
 import type { Resettable } from "../base/lifecycle.ts";
@@ -19,8 +19,14 @@ interface PreempterDeps {
   readonly picker: Picker;
 }
 
+/** The attempts of this node that have to end for a waiting task. */
+export interface Stop {
+  readonly task: { readonly id: TaskId };
+  readonly victims: readonly Pick<Occupant, "id" | "startedAt">[];
+}
+
 /**
- * Stops this node's preemptible attempts as the plan says, and all of them in a drain. It sleeps
+ * Stops this node's preemptible attempts for waiting tasks, and all of them in a drain. It sleeps
  * while there are none.
  * @see docs/protocol.md#preemption
  */
@@ -37,6 +43,7 @@ const repeatBackoffMs = { first: 2_000, max: 3_600_000 };
 
 interface State {
   readonly deps: PreempterDeps;
+  readonly stopsForPermits: () => readonly Stop[];
   readonly signalled: WeakSet<Run>;
   readonly repeats: WeakMap<LiveTask, Repeat>;
   cancel: (() => void) | undefined;
@@ -49,9 +56,13 @@ interface Repeat {
   readonly notBefore: number;
 }
 
-export function createPreempter(deps: PreempterDeps): Preempter {
+export function createPreempter(
+  deps: PreempterDeps,
+  stopsForPermits: State["stopsForPermits"],
+): Preempter {
   const state: State = {
     deps,
+    stopsForPermits,
     signalled: new WeakSet(),
     repeats: new WeakMap(),
     cancel: undefined,
@@ -68,7 +79,7 @@ export function createPreempter(deps: PreempterDeps): Preempter {
 }
 
 function wake(state: State): void {
-  const { ports, session, replica, runs, picker } = state.deps;
+  const { ports, session, replica, runs } = state.deps;
   state.cancel ??= ports.clock.after(intervalMs, () => {
     state.cancel = undefined;
     if (session.phase === "stopping") return;
@@ -76,12 +87,17 @@ function wake(state: State): void {
     signal(state);
     if (!hasAny) return;
     if (session.isDraining) preemptAll(state);
-    else for (const start of picker.plannedHere()) preempt(state, start);
+    else preemptForWaiting(state);
     wake(state);
   });
 }
 
-function preempt(state: State, { task, victims }: Start): void {
+function preemptForWaiting(state: State): void {
+  for (const start of state.deps.picker.plannedHere()) preempt(state, start);
+  for (const stop of state.stopsForPermits()) preempt(state, stop);
+}
+
+function preempt(state: State, { task, victims }: Stop): void {
   const { ports, replica } = state.deps;
   const waiting = replica.live(task.id);
   if (victims.length === 0 || waiting === undefined) return;

@@ -15,10 +15,12 @@ import { withOwnFiles } from "../health/explain-health.ts";
 import type { Gangs, Vacancies } from "../query/gangs.ts";
 import { type ClaimOrderDeps, handoverWaitOf, sleeperWaitOf } from "./claim-order.ts";
 import { includesPart, type Part } from "./expectations.ts";
+import type { Handovers } from "./overdue.ts";
 import { timeLimitOf } from "./time-limit.ts";
 
 export interface TermsDeps extends ClaimOrderDeps, WallTimeDeps {
   readonly gangs: Gangs;
+  readonly handovers: Handovers;
 }
 
 export interface Situation {
@@ -29,6 +31,8 @@ export interface Situation {
   readonly passedOver: readonly Part[];
   /** The node that gets the task if it has room, whatever its load. */
   readonly home: NodeId | undefined;
+  /** Set to learn whether the task could start, if its pool granted it a permit. */
+  readonly assumesPermits?: boolean;
 }
 
 const noVacancies: Vacancies = { members: [], nodes: [], hasBegun: false };
@@ -46,13 +50,16 @@ export function termsOf(
   const willing = withOwnFiles(deps, record, nodes).filter(
     (node) => !endsSooner(deps, record, node),
   );
-  const gang = task.gang && (deps.gangs.vacanciesOf(task.gang) ?? noVacancies);
+  const gang =
+    task.gang && (deps.gangs.vacanciesOf(task.gang, situation.assumesPermits) ?? noVacancies);
   // The other members wait already.
   const waitedMs = gang?.hasBegun ? Infinity : situation.waitedMs;
   const sleeperWaitMs = sleeperWaitOf(deps, task, nodes);
   // A gang may need every node.
   const mayYield = gang === undefined && waitedMs < retryYieldMs;
+  const closed = deps.handovers.closedTo(task);
   const isTooEarlyFor = (node: NodeId): boolean =>
+    closed.some((handover) => handover.node === node) ||
     (mayYield && yieldsRetry(node, willing, failedOn)) ||
     (waitedMs < sleeperWaitMs && members.sleeps(node));
   const ruledOut =

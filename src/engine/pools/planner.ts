@@ -9,6 +9,7 @@ import { type Needs, needsKey, needsOf } from "../../core/spec/needs.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { GpuCap } from "../dispatch/gpu-cap.ts";
+import type { Handovers } from "../dispatch/overdue.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { clusterTypeFault, isRunnable, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
@@ -23,8 +24,11 @@ export interface PlannerDeps extends HoldersDeps {
   readonly startGate: StartGate;
   readonly picker: Picker;
   readonly gpuCap: GpuCap;
+  readonly handovers: Handovers;
   readonly poolQueues: PoolQueues;
 }
+
+export type PermitDeps = Omit<PlannerDeps, "merger">;
 
 /** What one node remembers about a pool. It only decides when to act, so it may be lost. */
 export interface PoolMemory {
@@ -146,10 +150,10 @@ function isWasted(deps: PlannerDeps, name: string, pool: Pool, holder: Holder): 
   // Without a quorum the task cannot be changed, and may be claimed on the other side.
   if (blocker !== undefined) return blocker.kind !== "held" && blocker.kind !== "no-permit";
   const own = needsOf(record.decided.spec);
-  if (!canUsePermit(deps, own, deps.replica.rows.ownerOf(record))) return true;
+  if (!canUsePermit(deps, name, own, deps.replica.rows.ownerOf(record))) return true;
   const isRival = (needs: Needs, owner: string) =>
     needsKey(needs) !== needsKey(own) &&
-    !deps.gpuCap.isReached({ needs, owner }) &&
+    canUsePermit(deps, name, needs, owner) &&
     hasFreeWorker(deps, needs);
   const rivals = deps.poolQueues.of(name)?.next(pool, isRival) ?? [];
   const [, , , , lane] = permit;
@@ -177,7 +181,7 @@ function applicants(
     (last) =>
       waiters?.next(
         pool,
-        (needs, owner) => isLast(needs) === last && canUsePermit(deps, needs, owner),
+        (needs, owner) => isLast(needs) === last && canUsePermit(deps, name, needs, owner),
       ) ?? [],
   );
   return found.filter((waiter) => isStillWaiting(deps, waiter));
@@ -193,10 +197,11 @@ function isStillWaiting(deps: PlannerDeps, { id }: Waiter): boolean {
   return false;
 }
 
-function hasFreeWorker(deps: PlannerDeps, needs: Needs): boolean {
+export function hasFreeWorker(deps: PermitDeps, needs: Needs): boolean {
   return whyWaiting(needs, clusterTypeFault(deps, needs), workerGroups(deps, needs)) === "";
 }
 
-function canUsePermit(deps: PlannerDeps, needs: Needs, owner: string): boolean {
+export function canUsePermit(deps: PermitDeps, name: string, needs: Needs, owner: string): boolean {
+  if (deps.handovers.closedTo({ needs, owner }).some(({ pool }) => pool === name)) return false;
   return isRunnable(deps, needs) && !deps.gpuCap.isReached({ needs, owner });
 }

@@ -99,6 +99,7 @@ function waiterOf({ ports, replica, startGate }: PoolQueuesDeps, id: TaskId): Wa
       owner: replica.rows.ownerOf(record),
       bottleneck: bottleneckOf(spec),
       needs: needsOf(spec),
+      ...(spec.member?.gang && { gang: spec.member.group }),
       attempt: value.n + 1,
       revision: value.rev,
       lane: laneOf(ports.hash, spec),

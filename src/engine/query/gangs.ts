@@ -47,7 +47,7 @@ export interface Gangs {
   /** Undefined unless the gang waits to start, and may do so now. */
   standingOf(gang: TaskId): Standing | undefined;
   /** Undefined unless the gang is assembling. */
-  vacanciesOf(gang: TaskId): Vacancies | undefined;
+  vacanciesOf(gang: TaskId, assumesPermits?: boolean): Vacancies | undefined;
   /** Whether some members have been claimed for a while, and no node claims the others. */
   isStalled(gang: TaskId): boolean;
   /** Whether the task is a member of a gang that is not assembling. */
@@ -76,7 +76,8 @@ export function createGangs(deps: GangsDeps): Gangs {
   return {
     waiting: () => waiting(deps),
     standingOf,
-    vacanciesOf: (gang) => vacanciesOf(deps, gang, standingOf(gang)),
+    vacanciesOf: (gang, assumesPermits = false) =>
+      vacanciesOf(deps, gang, standingOf(gang), assumesPermits),
     isStalled: (gang) => isStalled(deps, stalls, gang),
     holdsBack({ decided }) {
       const gang = gangOf(decided.spec);
@@ -169,6 +170,7 @@ function vacanciesOf(
   deps: GangsDeps,
   id: TaskId,
   standing: Standing | undefined,
+  assumesPermits: boolean,
 ): Vacancies | undefined {
   const decided = deps.replica.live(id)?.published?.decided;
   const gang = decided && liveTry(decided);
@@ -176,7 +178,8 @@ function vacanciesOf(
   const { holders, open } = claimsOf(deps, gang);
   const rule = decided?.spec.concurrency;
   const pool = rule && deps.named.get("pool", rule.pool);
-  const hasPermits = !rule || open.every((record) => pool && isPermitted(pool, record));
+  const hasPermits =
+    assumesPermits || !rule || open.every((record) => pool && isPermitted(pool, record));
   return {
     members: open.map((record) => record.id),
     nodes: hasPermits ? standing.nodes.filter((node) => !holders.includes(node)) : [],

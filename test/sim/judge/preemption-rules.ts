@@ -14,11 +14,13 @@ export type PreemptionRule = (
 export function createPreemptionRule(tasks: TaskBook, votes: Votes): PreemptionRule {
   /** The highest of each ordinary task, because a node may not have seen the last edit. */
   const priorities = new Map<TaskId, number>();
+  /** Of each preemptible task. A group's member has none. */
+  const sweepers = new Map<TaskId, string | undefined>();
   const cancelled = new Set<TaskId>();
   /** At any time, because a mark can reach the disk together with the end of its drain. */
   const drained = new Set<Machine>();
 
-  function markFault(machine: Machine, { id, preemption, decided: { spec } }: TaskRecord) {
+  function markFault(machine: Machine, { id, preemption, started, decided: { spec } }: TaskRecord) {
     if (preemption === undefined) return undefined;
     const { attempt, by, drain } = preemption;
     const run = tasks
@@ -29,6 +31,9 @@ export function createPreemptionRule(tasks: TaskBook, votes: Votes): PreemptionR
     if (!spec.preemptible) return `${id} is preempted, and has not agreed (I44)`;
     if (drain !== undefined)
       return drained.has(machine) ? undefined : `${id} is preempted, but not drained (I44)`;
+    const ranMs = machine.clock.now() - (started[attempt]?.at ?? Infinity);
+    const isOwn = spec.owner !== undefined && sweepers.get(by) === spec.owner;
+    if (ranMs >= (spec.timeoutMsMax ?? Infinity) && !isOwn) return undefined;
     const priority = priorities.get(by);
     if (priority === undefined) return `${id} is preempted for ${by}, which is not ordinary (I44)`;
     if (priority >= spec.priority) return undefined;
@@ -48,7 +53,8 @@ export function createPreemptionRule(tasks: TaskBook, votes: Votes): PreemptionR
     if (machine.disk().get("meta", "draining") === 1) drained.add(machine);
     for (const { id, decided } of records) {
       const { priority, preemptible } = decided.spec;
-      if (!preemptible) priorities.set(id, Math.max(priority, priorities.get(id) ?? priority));
+      if (preemptible) sweepers.set(id, decided.spec.owner);
+      else priorities.set(id, Math.max(priority, priorities.get(id) ?? priority));
       if (decided.value.stop) cancelled.add(id);
     }
     return records

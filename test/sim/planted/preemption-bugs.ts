@@ -1,6 +1,7 @@
 import type { Bugs } from "./bug.ts";
 
 const plan = "src/core/placement/preemption.ts";
+const overdue = "src/engine/dispatch/overdue.ts";
 const preempter = "src/engine/dispatch/preempter.ts";
 
 /** Flaws that preempt the wrong task, or keep a preemption from ending. */
@@ -54,6 +55,26 @@ export const preemptionBugs: Bugs = {
         fault: "return 0;",
       },
     ],
+  },
+  "overdue-stays": {
+    story: "overdue-turns",
+    what: "an attempt that has outlived timeout_max keeps its permit (I45)",
+    changes: [{ file: preempter, text: "state.stopsForPermits()", fault: "[]" }],
+  },
+  "overdue-at-once": {
+    story: "overdue-turns",
+    what: "an attempt makes way for everybody before it has outlived timeout_max (F79)",
+    changes: [{ file: overdue, text: "endsAt <= deps.ports.clock.now()", fault: "true" }],
+  },
+  "overdue-for-own": {
+    story: "overdue-turns",
+    what: "an overdue attempt is stopped for its owner's preemptible task (F79)",
+    changes: [{ file: plan, text: " && !sharesAllowance(task, other)", fault: "" }],
+  },
+  "overdue-returns-first": {
+    story: "overdue-turns",
+    what: "an overdue attempt's owner takes back the place that was freed (F82)",
+    changes: [{ file: overdue, text: "each.owner === owner", fault: "false" }],
   },
   "preemption-uses-retry": {
     story: "interrupted-preemption",

@@ -62,6 +62,56 @@ const interruptedPreemption: Story = {
   },
 };
 
+const turnMs = 30_000;
+
+/**
+ * Two owners want one slot or one permit for good, and one of them has a backlog of higher priority.
+ * They take turns of `timeout_max`.
+ */
+const overdueTurns: Story = {
+  machines: 3,
+  slots: 1,
+  timeoutMsMax: turnMs,
+  async tell(scene) {
+    const { chance, judge } = scene.world;
+    const machines = await begin(scene);
+    const [machine] = machines as [Machine];
+    const needs = chance.pick([{ tags: [machine.name] }, { type: "single" }]);
+    const more = { runMs: endless.runMs, preemptible: true, isDeaf: chance.holds(0.3), ...needs };
+    const ann = await signIn(scene, machine, "ann");
+    const bob = await signIn(scene, machine, "bob");
+    const first = await ann("first", { ...more, priority: 9 });
+    await expectStart(scene, first, 10_000);
+    const next = await ann("next", { ...more, priority: 9 });
+    await scene.pass(chance.pick([1_000, 2 * turnMs]));
+    const rival = await bob("rival", more);
+    await expectStart(scene, rival, turnMs + 25_000);
+    const startsOfAnn = () => [first, next].flatMap((id) => judge.tasks.of(id).runs).length;
+    judge.hold(first, () => (startsOfAnn() === 1 ? undefined : "it has won its place back (I45)"));
+    await scene.pass(turnMs + 25_000, () => startsOfAnn() > 1);
+    if (startsOfAnn() === 1) judge.find(new Finding("liveness", "ann gets no second turn (I45)"));
+    for (const id of [next, first, rival]) {
+      judge.tasks.of(id).isStopAsked = true;
+      await scene.ask(machine, (control) => control.cancel(id));
+    }
+    await scene.rest();
+  },
+};
+
+/** Returns a function that submits as a person whom `timeout_max` binds. */
+async function signIn({ ask }: Scene, machine: Machine, user: string) {
+  const request = { name: user, scope: "submit", user } as const;
+  const { token } = await ask(machine, (control) => control.createAccessToken(request, "local"));
+  return async (order: string, more: Parameters<typeof orderOf>[2]): Promise<string> => {
+    const { task } = await ask(machine, (control) =>
+      control
+        .actingAs(control.bearerOf(token), control)
+        .submit(orderOf("plain", order, more), user),
+    );
+    return task.id;
+  };
+}
+
 async function submit(
   { ask }: Scene,
   machine: Machine,
@@ -81,4 +131,5 @@ async function expectStart({ world: { judge }, pass }: Scene, id: string, within
 export const preemptionStories: Readonly<Record<string, Story>> = {
   "preempted-cluster": preemptedCluster,
   "interrupted-preemption": interruptedPreemption,
+  "overdue-turns": overdueTurns,
 };
