@@ -6,6 +6,7 @@ import { triesUsed } from "../../core/task/preemption.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import { requireDuring } from "../consensus/require.ts";
+import { lacksOnlyRoom } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask } from "../replica/replica.ts";
 
@@ -31,8 +32,11 @@ export async function growMemory(deps: GrowMemoryDeps, task: LiveTask, n: number
 /** At most what the largest live node has, or the task would wait for ever. */
 function grownLimit({ members }: GrowMemoryDeps, spec: TaskSpec, limit: number): number {
   const grown = Math.round((limit * (spec.retry.memoryPercent ?? 100)) / 100);
-  const isTooMuch = (bytes: number) =>
-    members.eligible(needsOf(withMemory(spec, bytes))).length === 0;
+  function isTooMuch(bytes: number): boolean {
+    const needs = needsOf(withMemory(spec, bytes));
+    if (members.eligible(needs).length > 0) return false;
+    return !members.all().some((seen) => lacksOnlyRoom(seen, needs));
+  }
   const wanted = Math.min(grown, limits.memoryBytesMax);
   if (!isTooMuch(wanted)) return wanted;
   const megabytes = firstPassing(0, Math.ceil(wanted / 1e6), (count) => isTooMuch(count * 1e6)) - 1;

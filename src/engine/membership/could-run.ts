@@ -36,14 +36,25 @@ export function groupsFor(seen: SeenMember, needs: Needs): readonly WorkerGroup[
   );
 }
 
-/** Whether only a shortage of disk space keeps a live node from running such a task. */
-export function lacksOnlySpace(seen: SeenMember, needs: Needs): boolean {
-  const { isShortOfSpace, groups, gpuSlots, ...rest } = seen.member;
-  if (!isShortOfSpace) return false;
+/** Whether only busy cards or a lack of disk space keep a live node from running such a task. */
+export function lacksOnlyRoom(seen: SeenMember, needs: Needs): boolean {
+  if (couldRun(seen, needs)) return false;
+  const unused = withoutOutsideUse(seen);
+  const { isShortOfSpace, groups, gpuSlots, ...rest } = unused.member;
+  if (!isShortOfSpace) return couldRun(unused, needs);
   const member = {
     ...rest,
     groups: groups.map((group) => ({ ...group, slots: 1 })),
     ...(gpuSlots && { gpuSlots: { ...gpuSlots, slots: 1 } }),
   };
   return couldRun({ ...seen, member }, needs);
+}
+
+/** The same node, if no program outside the queue used its cards. */
+export function withoutOutsideUse(seen: SeenMember): SeenMember {
+  const { member } = seen;
+  const cards = member.gpus?.cards.map(({ state, ...card }) =>
+    state === "broken" ? { ...card, state } : card,
+  );
+  return cards ? { ...seen, member: { ...member, gpus: { cards } } } : seen;
 }

@@ -14,7 +14,7 @@ import {
 import { isService, isGroup } from "../../core/spec/kinds.ts";
 import { type Needs, needsKey, needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
-import { couldRunIfAlive } from "./could-run.ts";
+import { couldRunIfAlive, withoutOutsideUse } from "./could-run.ts";
 import type { Members } from "./members.ts";
 
 export interface WakeableDeps {
@@ -75,12 +75,7 @@ export function wakeableFor(
 
 /** The game that kept its GPU busy before the machine went off has probably ended. */
 export function couldRunOnceAwake(seen: SeenMember, needs: Needs): boolean {
-  const { member } = seen;
-  const cards = member.gpus?.cards.map(({ state, ...card }) =>
-    state === "broken" ? { ...card, state } : card,
-  );
-  const awake = cards ? { ...seen, member: { ...member, gpus: { cards } } } : seen;
-  return couldRunIfAlive(awake, needs, "syncing");
+  return couldRunIfAlive(withoutOutsideUse(seen), needs, "syncing");
 }
 
 /** The extra time that a scheduled run gets to start, because a machine may be woken for it. */

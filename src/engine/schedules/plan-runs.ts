@@ -20,7 +20,7 @@ import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Workers } from "../execution/workers.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
-import { lacksOnlySpace } from "../membership/could-run.ts";
+import { lacksOnlyRoom } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import { wakeableFor, wakeGraceMs } from "../membership/wakeable.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -225,7 +225,7 @@ function nodesFor(
   // A machine that returns with a new identity shares its name until the old one is declared dead.
   const names = new Set(members.sleepersLast(ranked).map(members.nameOf));
   // Its run waits for room. Without one, the tick would succeed although it has left a node out.
-  for (const seen of members.all()) if (lacksOnlySpace(seen, needs)) names.add(seen.member.name);
+  for (const seen of members.all()) if (lacksOnlyRoom(seen, needs)) names.add(seen.member.name);
   if (nodes === "all" && names.size > 0) return [...names].toSorted();
   // A run that is pinned to a sleeping machine wakes it.
   for (const { seen } of wakeableFor({ ports, members }, needs)) names.add(seen.member.name);

@@ -32,7 +32,7 @@ import type { Workers } from "../execution/workers.ts";
 import { readWhole, storeText } from "../files/blob-text.ts";
 import { findUploads } from "../files/find-uploads.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
-import { lacksOnlySpace } from "../membership/could-run.ts";
+import { lacksOnlyRoom } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -289,7 +289,7 @@ async function arrayFields(
   const { members } = deps;
   const needs = needsOf(spec);
   // A member waits for room. Without one, the array would succeed although it has left a node out.
-  const short = members.all().filter((seen) => lacksOnlySpace(seen, needs));
+  const short = members.all().filter((seen) => lacksOnlyRoom(seen, needs));
   const eligible = [...members.eligible(needs), ...short.map(({ member }) => member.id)];
   const account = runsAs(spec);
   const nodes = account === undefined ? eligible : await nodesWithAccount(deps, eligible, account);
