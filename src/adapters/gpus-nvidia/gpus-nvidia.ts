@@ -14,7 +14,7 @@ import {
 } from "../../core/gpu/smi.ts";
 import { limits } from "../../core/limits.ts";
 import type { GpuReading, Gpus } from "../../ports/gpus.ts";
-import { createOriginFinder, type FindUser } from "./origins.ts";
+import { createOriginFinder, type FindUser, seesAllProcesses } from "./origins.ts";
 
 interface NvidiaOptions {
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -38,18 +38,20 @@ export function createNvidiaGpus(
   const env = { PATH, LD_LIBRARY_PATH: environment["LD_LIBRARY_PATH"] };
   const children = new Set<ChildProcess>();
   const withOrigins = createOriginFinder(findUser);
+  const isComplete = seesAllProcesses();
   let isStopped = false;
   let hasMig = false;
 
-  async function call(...flags: readonly string[]): Promise<Answer> {
+  async function run(flags: readonly string[], withinMs: number): Promise<Answer> {
     if (isStopped) throw new Error("the node is stopping");
     const child = spawn("nvidia-smi", flags, { env, cwd: "/", detached: true });
     if (child.pid !== undefined) children.add(child);
     child.once("close", () => children.delete(child));
-    return answerOf(child, timeoutMs);
+    return answerOf(child, withinMs);
   }
 
-  async function read(): Promise<GpuReading> {
+  async function read(withinMs: number): Promise<GpuReading> {
+    const call = (...flags: readonly string[]) => run(flags, withinMs);
     if (children.size >= limits.gpuQueriesMax) return failure("it hangs, and cannot be killed");
     // The calls run together, because a GPU task may be waiting for the answer.
     const [answer, apps, list] = await Promise.all([
@@ -65,11 +67,11 @@ export function createNvidiaGpus(
     if (cards.some(({ isMig, isFaulty, instances }) => isMig && !isFaulty && !instances))
       return failure("-L does not list the MIG instances");
     const processes = await withOrigins(parseProcesses(apps.stdout));
-    return { kind: "listed", cards, processes };
+    return { kind: "listed", cards, processes, isComplete };
   }
 
   return {
-    read: () => read().catch((error: Error) => failure(error.message)),
+    read: (withinMs = timeoutMs) => read(withinMs).catch((error: Error) => failure(error.message)),
     stop() {
       isStopped = true;
       for (const child of children) abandon(child);

@@ -1,6 +1,6 @@
 // Finds out from /proc where the processes on the cards come from.
 
-import { readFileSync } from "node:fs";
+import { readFileSync, readlinkSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 
 import { orUndefined } from "../../core/errors.ts";
@@ -22,6 +22,13 @@ interface Status {
 type ReadMarks = (pid: number) => Promise<readonly string[] | undefined>;
 
 type OriginFinder = (processes: readonly SmiProcess[]) => Promise<readonly GpuProcess[]>;
+
+/** The kernel gives its first pid namespace this number on every machine. */
+const hostNamespace = "pid:[4026531836]";
+
+export function seesAllProcesses(): boolean {
+  return orUndefined(() => readlinkSync("/proc/self/ns/pid")) === hostNamespace;
+}
 
 export function createOriginFinder(findUser: FindUser): OriginFinder {
   /** A pid that two readings in a row list is taken for the same process. */

@@ -141,8 +141,8 @@ export const configFileSchema = Type.Object(
       {
         holds: "size",
         description:
-          "No task gets a GPU on which programs without a reservation use this much memory, such as `1GB`. A desktop does not count.",
-        unset: "none; such a GPU is chosen last",
+          "No task gets a GPU on which programs without a reservation use this much memory. A desktop does not count. [Raise it](gpus.md#a-card-that-also-serves-a-model) to share such cards.",
+        unset: "1 GB",
       },
       { minimum: 0 },
     ),

@@ -55,7 +55,7 @@ export interface NodeConfig extends BatchConfigs {
   /** The only GPUs that the node and its tasks may use. Undefined for all. */
   readonly visibleGpus: readonly string[] | undefined;
   /** No task gets a card with this much use outside reservations. */
-  readonly gpuBusyMemoryBytes: number | undefined;
+  readonly gpuBusyMemoryBytes: number;
   /** A task that declares no GPU sees none. */
   readonly hideGpus: boolean;
   readonly gpusPerOwner: number | undefined;

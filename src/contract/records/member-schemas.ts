@@ -35,6 +35,7 @@ const gpuCard = Type.Object({
   parent: Type.Optional(text),
   // A state of a later release counts as unavailable.
   state: Type.Optional(Type.Unsafe<NonNullable<GpuCard["state"]>>(text)),
+  usedBy: Type.Optional(text),
 });
 
 const diskWarning = Type.Object({

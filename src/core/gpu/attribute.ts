@@ -1,6 +1,7 @@
 // Decides who uses a card. Only processes and memory are evidence: an idle card can report a load
 // of 100 %.
 
+import { shortIdDigits } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { programName, type SmiCard, type SmiProcess } from "./smi.ts";
 import type { GpuOtherView } from "./view.ts";
@@ -37,6 +38,8 @@ export interface CardUse {
   readonly others: readonly GpuOtherView[];
   /** The memory of `others`, and of attempts without a reservation. Undefined if there are none. */
   readonly outsideBytes: number | undefined;
+  /** The program or task that has most of that memory, if it is known. */
+  readonly outsider: string | undefined;
   /** Whether the attempts that reserve the card seem to compute. */
   readonly isActive: boolean;
   /** For each pid, the keys of the attempts that it may belong to. */
@@ -51,6 +54,8 @@ interface Evidence {
   readonly processes: readonly GpuProcess[];
   readonly attempts: readonly GpuAttempt[];
   readonly before: CardUse | undefined;
+  /** `processes` lacks only the programs that draw. */
+  readonly isComplete?: boolean | undefined;
 }
 
 interface OwnedProcess extends GpuProcess {
@@ -86,19 +91,24 @@ export function attributeCard(evidence: Evidence): CardUse {
     holders.length === 0 ? unlistedBytes : Math.min(unlistedBytes, before?.backgroundBytes ?? 0);
   const others = [
     ...owned.filter((each) => isOutside(each, hasDesktop)).map(otherOf),
-    ...unlistedUse(backgroundBytes, hasDesktop),
+    // A desktop can be on a card that reports no display.
+    ...unlistedUse(backgroundBytes, hasDesktop || evidence.isComplete === true),
   ];
   const spareBytes = card.memoryBytes === undefined ? undefined : unlistedBytes - backgroundBytes;
   const memory = memoryByAttempt(owned, holders, spareBytes);
-  const strays = [...memory].filter(([key]) => !holders.some((holder) => holder.key === key));
-  const outside = [...others, ...strays.map(([, memoryBytes]) => ({ memoryBytes }))];
+  const strays = attempts
+    .filter((attempt) => memory.has(attempt.key) && !holders.includes(attempt))
+    .map((stray) => ({
+      program: `task ${stray.id.slice(0, shortIdDigits)}`,
+      memoryBytes: memory.get(stray.key),
+    }));
+  const outside = [...others, ...strays].toSorted(largestFirst);
   const hasMemory = holders.some(({ key, hasEnded }) => !hasEnded && memory.get(key) !== 0);
   return {
     attempts: memory,
-    others: others
-      .toSorted((a, b) => (b.memoryBytes ?? 0) - (a.memoryBytes ?? 0))
-      .slice(0, limits.gpuOthersMax),
+    others: others.toSorted(largestFirst).slice(0, limits.gpuOthersMax),
     outsideBytes: outside.length === 0 ? undefined : sumOf(outside),
+    outsider: outside[0]?.program ?? undefined,
     isActive: hasMemory && (card.load ?? Infinity) > limits.gpuIdleLoadMax,
     owners: new Map(owned.map(({ pid, owners }) => [pid, owners.map(({ key }) => key)])),
     backgroundBytes,
@@ -143,9 +153,9 @@ function otherOf({ pid, origin, command, memoryBytes }: GpuProcess): GpuOtherVie
 }
 
 /** In a container and on Windows, a card's memory may be the only sign of another program. */
-function unlistedUse(bytes: number, hasDesktop: boolean): readonly GpuOtherView[] {
-  if (bytes <= (hasDesktop ? limits.gpuDesktopBytesMax : limits.gpuDriverBytesMax)) return [];
-  const memoryBytes = hasDesktop ? bytes - limits.gpuDesktopBytesMax : bytes;
+function unlistedUse(bytes: number, mayBeDesktop: boolean): readonly GpuOtherView[] {
+  if (bytes <= (mayBeDesktop ? limits.gpuDesktopBytesMax : limits.gpuDriverBytesMax)) return [];
+  const memoryBytes = mayBeDesktop ? bytes - limits.gpuDesktopBytesMax : bytes;
   return [{ pid: null, user: null, program: null, memoryBytes }];
 }
 
@@ -169,6 +179,14 @@ function memoryByAttempt(
   return memory;
 }
 
-function sumOf(users: readonly { readonly memoryBytes: number | null | undefined }[]): number {
+interface MemoryUser {
+  readonly memoryBytes: number | null | undefined;
+}
+
+function largestFirst(a: MemoryUser, b: MemoryUser): number {
+  return (b.memoryBytes ?? 0) - (a.memoryBytes ?? 0);
+}
+
+function sumOf(users: readonly MemoryUser[]): number {
   return users.reduce((sum, { memoryBytes }) => sum + (memoryBytes ?? 0), 0);
 }

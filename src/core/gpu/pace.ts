@@ -9,7 +9,7 @@ export const gpuPace = {
   viewerMs: 15_000,
   /** After this long without need, a node stops announcing the outside use that it last saw. */
   forgetMs: 60_000,
-  /** An idle node retries a lasting problem this often: at two calls each, four calls an hour. */
+  /** An idle node checks a problem or a busy card this often: four calls an hour, in pairs. */
   idleRetryMs: 30 * 60_000,
 } as const;
 
@@ -24,9 +24,4 @@ export function pauseAfter(tookMs: number): number {
 /** How long the previous reading, which took `tookMs`, stays current once the next has begun. */
 export function overdueAfter(tookMs: number): number {
   return 2 * (gpuPace.pollMs + tookMs);
-}
-
-/** Many machines have `nvidia-smi` and no card. Those retry least often. */
-export function retryAfter(failingMs: number, hasCards: boolean): number {
-  return Math.min(failingMs / 10, hasCards ? pauseMsMax : gpuPace.idleRetryMs);
 }

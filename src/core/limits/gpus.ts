@@ -20,6 +20,8 @@ export const gpuLimits = {
   gpuOthersMax: 16,
   /** A driver may take seconds to free the memory of a task that has ended. */
   gpuLingerMs: 15_000,
+  /** `gpu_busy_memory`. A CUDA context alone, or a video encoder, takes less. */
+  gpuBusyBytesDefault: 1e9,
   /** An idle card has up to several hundred MiB in use, for the driver or a login screen. */
   gpuDriverBytesMax: 2 ** 30,
   /** An idle desktop takes under 1 GiB, and more with large screens and a browser. */

@@ -18,6 +18,8 @@ export interface Waiters {
   remove(id: TaskId): void;
   size(): number;
   get(id: TaskId): Waiter | undefined;
+  /** What its tasks need, once for each owner. */
+  needs(): readonly Needs[];
   /** The tasks of one lane: a sorted list for each owner and needs. */
   lists(lane: string): readonly (readonly Waiter[])[];
   /** In the order of granting: those that may get a permit, and those that hold up their lane. */
@@ -69,6 +71,7 @@ export function createWaiters(shares: CompareShares = () => 0): Waiters {
     remove,
     size: () => byId.size,
     get: (id) => byId.get(id),
+    needs: () => Array.from(queues.values(), ({ needs }) => needs),
     lists: (lane) => Array.from(queues.values(), ({ lanes }) => lanes.get(lane)?.items ?? []),
     next: (pool, accepts) =>
       [...queues.values()]

@@ -14,6 +14,8 @@ export interface GpuCard {
    * - `busy`: that use has reached `gpu_busy_memory`, so it is not handed out
    */
   readonly state?: "outside" | "busy" | "broken";
+  /** The program or task that has most of a busy card's memory, if it is known. */
+  readonly usedBy?: string;
 }
 
 export interface GpuCards {

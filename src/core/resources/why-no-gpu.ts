@@ -1,5 +1,12 @@
 import type { GpuOptions } from "./gpu-options.ts";
-import { countIdleGpus, type Demand, isAvailable, isRuledOutByMig, matchesCard } from "./gpus.ts";
+import {
+  countIdleGpus,
+  type Demand,
+  type GpuCard,
+  isAvailable,
+  isRuledOutByMig,
+  matchesCard,
+} from "./gpus.ts";
 import { amountOf, amountText, wholeGpu } from "./resources.ts";
 import { gpusFreeIn, namesWith, type Room } from "./room.ts";
 
@@ -37,10 +44,30 @@ export function whyUnavailable(demand: Demand, room: Room | undefined): string |
   if (problem !== undefined && cards.every(({ model }) => model === undefined)) return problem;
   const matching = cards.filter((card) => matchesCard(demand, card));
   if (matching.length < amountOf(demand.resources, "gpus")) return undefined;
-  const busy = matching.filter(({ state }) => state === "busy").map(({ id }) => id);
   if (matching.some(({ state }) => state === "broken")) return problem ?? "a GPU is broken";
-  const which = busy.length === 1 ? `GPU ${busy.join()} is` : `GPUs ${busy.join(", ")} are`;
-  return `${which} in use outside the queue`;
+  return describeBusyCards(matching.filter(({ state }) => state === "busy"));
+}
+
+/** Ids mean nothing across nodes, so such cards are only counted. */
+function describeBusyCards(busy: readonly GpuCard[], isOneNode = true): string {
+  const ids = busy.map(({ id }) => id).join(", ");
+  const listed = busy.length === 1 ? `GPU ${ids}` : `GPUs ${ids}`;
+  const which = isOneNode ? listed : amountText("gpus", busy.length);
+  const users = [...new Set(busy.map(({ usedBy = "another program" }) => usedBy))];
+  const who = users.length > 2 ? `${users[0]} and others` : users.join(" and ");
+  return `${who} ${users.length === 1 ? "uses" : "use"} more than gpu_busy_memory on ${which}`;
+}
+
+/** Clauses to append, or empty. */
+function describeUnavailable(filter: Demand, rooms: readonly Room[]): string {
+  const nodes = [...new Set(rooms.map(({ gpus }) => gpus))];
+  const cards = nodes
+    .flatMap((gpus) => gpus?.cards ?? [])
+    .filter((card) => matchesCard(filter, card));
+  const busy = cards.filter(({ state }) => state === "busy");
+  const isAnyBroken = cards.some(({ state }) => state === "broken");
+  const apart = isAnyBroken ? ", apart from broken ones (blanket ls gpus)" : "";
+  return busy.length === 0 ? apart : `${apart}; ${describeBusyCards(busy, nodes.length === 1)}`;
 }
 
 /** The sum of what is free would mislead, because a task cannot combine parts of GPUs. */
@@ -51,11 +78,7 @@ export function describeFreeGpus(filter: Demand, rooms: readonly Room[]): string
       return isAvailable(card) && matchesCard(filter, card);
     }),
   );
-  const isAnyOut = rooms.some(({ gpus }) =>
-    gpus?.cards.some((card) => !isAvailable(card) && matchesCard(filter, card)),
-  );
-  const apart = isAnyOut ? ", apart from busy or broken ones (blanket ls gpus)" : "";
-  const note = apart + describeMigRule(filter, rooms);
+  const note = describeUnavailable(filter, rooms) + describeMigRule(filter, rooms);
   const most = Math.max(0, ...free.flat());
   if (most === 0) return `none is free${note}`;
   if (most < wholeGpu) return `no GPU has more than ${most / wholeGpu} free${note}`;

@@ -72,6 +72,8 @@ export interface Session {
     watch(): void;
   };
   knownGpus?: KnownCards;
+  /** According to the last reading, even if that is too old to keep GPU tasks away. */
+  busyGpus?: readonly string[];
   /** The UUIDs of the GPUs whose ids are no longer their indexes. */
   renumberedGpus?: ReadonlyMap<string, string>;
 }

@@ -49,6 +49,8 @@ export interface Picker extends Omit<WaitingTasks, "queues" | "takeOut" | "dropB
   plannedHere(): readonly Start[];
   /** Whether a waiting task could use this node's GPUs, if they were free. */
   awaitsOwnGpus(): boolean;
+  /** The same for a task with these needs. */
+  readonly mayUseOwnGpus: (needs: Needs) => boolean;
   waiting(): number;
   queues(): readonly QueueSummary[];
   readonly lists: ReadyQueues["lists"];
@@ -105,6 +107,7 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
       return planner.ownStarts().filter(({ task }) => !awaitsReading(deps, task.needs));
     },
     awaitsOwnGpus: () => awaitsOwnGpus(state),
+    mayUseOwnGpus: (needs) => mayClaim(deps) && mayUseOwnGpus(state, needs),
     waiting: queues.size,
     queues: queues.summaries,
     lists: queues.lists,
@@ -303,16 +306,20 @@ function runsHere(state: State, needs: Needs): boolean {
 }
 
 function awaitsOwnGpus(state: State): boolean {
-  const { workers, gpuCap } = state.deps;
+  const { gpuCap } = state.deps;
   const { queues } = state.waiting;
   if (!queues.hasSized() || !mayClaim(state.deps)) return false;
+  // Not `admits`, which refuses every task for which no card is available.
+  const isWithinCap = (task: WaitingTask): boolean => !gpuCap.isReached(task);
   return [...queues.all()].some(
     ({ needs, front }) =>
-      needsGpus(needs) &&
-      mayFitOnCards(needs, workers.ledger.room()) &&
-      hasSlotFor(state, needs) &&
-      front.slice(0, scanDepthMax).some(gpuCap.admits),
+      mayUseOwnGpus(state, needs) && front.slice(0, scanDepthMax).some(isWithinCap),
   );
+}
+
+function mayUseOwnGpus(state: State, needs: Needs): boolean {
+  if (!needsGpus(needs)) return false;
+  return mayFitOnCards(needs, state.deps.workers.ledger.room()) && hasSlotFor(state, needs);
 }
 
 function hasSlotFor(state: State, needs: Needs): boolean {

@@ -12,6 +12,7 @@ import { limits } from "../../core/limits.ts";
 import type { GpuCard } from "../../core/resources/gpus.ts";
 import { amountOf } from "../../core/resources/resources.ts";
 import { noCapacity } from "../../core/resources/room.ts";
+import { type Needs, needsOf } from "../../core/spec/needs.ts";
 import { attemptKey } from "../../core/store/journal.ts";
 import type { GpuReading } from "../../ports/gpus.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -20,6 +21,8 @@ import type { Picker } from "../dispatch/picker.ts";
 import type { Run, Runs } from "../execution/runs.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { Announce } from "../membership/membership-loop.ts";
+import type { PoolQueues } from "../pools/pool-queues.ts";
+import type { Gangs } from "../query/gangs.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { OpenCommands } from "../streams/open-commands.ts";
 import { createGpuReader, type GpuReader } from "./gpu-reader.ts";
@@ -32,6 +35,8 @@ interface GpuWatchDeps {
   readonly workers: Workers;
   readonly runs: Runs;
   readonly picker: Picker;
+  readonly gangs: Gangs;
+  readonly poolQueues: PoolQueues;
   readonly announce: Announce;
   readonly openCommands: OpenCommands;
 }
@@ -76,13 +81,12 @@ export function createGpuWatch(deps: GpuWatchDeps): GpuWatch {
   const state: State = { deps, cards: configured, ended: [] };
   if (ports.gpus) runs.onFinish((_id, _attempt, run) => noteEnd(state, run));
 
-  const reader = createGpuReader(ports, {
+  const reader: GpuReader = createGpuReader(ports, {
     isNeeded: () => isNeeded(state),
-    hasCards: () => state.cards.length > 0,
     hasProblem: () => state.problem !== undefined,
-    take: (reading) => takeReading(state, reading),
+    hasBusyCard: () => state.cards.some(isBusy),
+    take: (reading) => takeReading(state, reading, reader.tookMs()),
     late: () => noteLate(state),
-    // A gang, for example, joins no queue while it finds too few cards.
     forget: () => publish(state, state.problem, state.cards.map(withoutOutsideUse)),
   });
   // After a failure, the cards are either broken or offered unwatched.
@@ -121,6 +125,10 @@ function withoutOutsideUse(watched: WatchedCard): WatchedCard {
   return watched.state === "broken" ? watched : { ...watched, state: undefined };
 }
 
+function isBusy({ state }: WatchedCard): boolean {
+  return state === "busy";
+}
+
 function wakeIfReserved(state: State, reader: GpuReader): void {
   if (amountOf(state.deps.workers.ledger.room().used, "gpus") > 0) reader.wake();
 }
@@ -128,7 +136,18 @@ function wakeIfReserved(state: State, reader: GpuReader): void {
 function isNeeded(state: State): boolean {
   const { runs, picker } = state.deps;
   if (state.ended.length > 0 || runs.all().some((run) => hasCards(state, run))) return true;
-  return picker.awaitsOwnGpus();
+  if (picker.awaitsOwnGpus()) return true;
+  const mayBeInTheWay = state.problem !== undefined || state.cards.some(isBusy);
+  return mayBeInTheWay && unqueuedNeeds(state.deps).some(picker.mayUseOwnGpus);
+}
+
+/** Gangs and the tasks of pools join the picker's queues only once enough nodes can run them. */
+function unqueuedNeeds({ gangs, poolQueues }: GpuWatchDeps): readonly Needs[] {
+  const due = gangs.waiting().filter(({ id }) => gangs.standingOf(id) !== undefined);
+  return [
+    ...due.map(({ decided }) => needsOf(decided.spec)),
+    ...poolQueues.names().flatMap((name) => poolQueues.of(name)?.needs() ?? []),
+  ];
 }
 
 function noteLate(state: State): void {
@@ -137,11 +156,11 @@ function noteLate(state: State): void {
   publish(state, state.problem, state.cards.map(withoutOutsideUse));
 }
 
-function takeReading(state: State, reading: GpuReading): void {
+function takeReading(state: State, reading: GpuReading, tookMs: number): void {
   const { ports, session, picker } = state.deps;
-  const now = ports.clock.monotonic();
+  const askedAt = ports.clock.monotonic() - tookMs;
   session.isAwaitingGpus = false;
-  state.ended = state.ended.filter(({ at }) => now - at < limits.gpuLingerMs);
+  state.ended = state.ended.filter(({ at }) => askedAt - at < limits.gpuLingerMs);
   state.isLate = false;
   state.hasFailed = reading.kind === "failed";
   if (reading.kind === "listed") takeListing(state, reading);
@@ -175,6 +194,7 @@ function attemptOf({ replica, openCommands }: GpuWatchDeps, run: Run): GpuAttemp
 
 function takeListing(state: State, listing: Listing): void {
   const { options, runs, session, ports } = state.deps;
+  const { isComplete } = listing;
   const earlier = new Map(state.cards.map((each) => [each.id, each]));
   const seen = new Map(state.cards.map(({ id, card }) => [id, card]));
   const known = identifyCards(seen, listing.cards, options.capacity ?? noCapacity);
@@ -188,7 +208,7 @@ function takeListing(state: State, listing: Listing): void {
       return { id, card, state: "broken" };
     const { use: before, idleSince = ports.clock.monotonic() } = earlier.get(id) ?? {};
     const processes = processesOn({ id, card, processes: listing.processes, attempts });
-    const use = attributeCard({ id, card, processes, attempts, before });
+    const use = attributeCard({ id, card, processes, attempts, before, isComplete });
     const isKept = attempts.some(
       ({ key, reserved, hasEnded }) =>
         !hasEnded && reserved.includes(id) && before?.attempts.has(key),
@@ -239,6 +259,7 @@ function publish(state: State, problem: string | undefined, watched = state.card
     else ports.log.warn(problem);
   }
   state.problem = problem;
+  session.busyGpus = state.cards.filter(isBusy).map(({ id }) => id);
   const cards = watched.map(offerOf);
   const isBlocking = cards.length === 0 || cards.some((card) => card.state === "broken");
   const gpus = {
@@ -255,7 +276,7 @@ function publish(state: State, problem: string | undefined, watched = state.card
   if (session.served !== undefined) announce();
 }
 
-function offerOf({ id, card, state }: WatchedCard): GpuCard {
+function offerOf({ id, card, use, state }: WatchedCard): GpuCard {
   // A task gets only one instance of a card that MIG divides.
   const memoryBytes = card?.isMig ? undefined : card?.memoryBytesTotal;
   return {
@@ -264,6 +285,7 @@ function offerOf({ id, card, state }: WatchedCard): GpuCard {
     ...(memoryBytes !== undefined && { memoryBytes }),
     ...(card?.parentUuid !== undefined && { parent: card.index }),
     ...(state !== undefined && { state }),
+    ...(state === "busy" && use?.outsider !== undefined && { usedBy: use.outsider }),
   };
 }
 

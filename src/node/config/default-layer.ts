@@ -39,7 +39,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Layers
     storeModule: "level",
     hostNames: [],
     passEnvironment: [],
-    gpuBusyMemoryBytes: undefined,
+    gpuBusyMemoryBytes: limits.gpuBusyBytesDefault,
     hideGpus: false,
     gpusPerOwner: undefined,
     ...fromOtherVariables(environment),

@@ -46,7 +46,7 @@ function speedFindings({ name, readingMs }: GpuNodeView, cards: readonly GpuView
   return [findingOn("node", name)("note", "gpus", text, command)];
 }
 
-function useFindings({ name, busyMemoryBytes }: GpuNodeView, cards: readonly GpuView[]): Finding[] {
+function useFindings({ name }: GpuNodeView, cards: readonly GpuView[]): Finding[] {
   const findings: Finding[] = [];
   function note(matches: (gpu: GpuView) => boolean, text: (gpus: string) => string): void {
     const found = cards.filter(matches);
@@ -56,18 +56,12 @@ function useFindings({ name, busyMemoryBytes }: GpuNodeView, cards: readonly Gpu
     );
   }
   note(
-    ({ others }) => others.length > 0 && busyMemoryBytes === null,
-    (gpus) =>
-      `programs outside Blanket use ${gpus}; to keep tasks off such cards, set gpu_busy_memory = "1GB" in its config`,
-  );
-  note(
     (gpu) => currentState(gpu) === "busy",
     (gpus) => `no task gets ${gpus}: the use outside reservations has reached gpu_busy_memory`,
   );
   note(
     ({ tasks }) => tasks.some(({ share }) => share === 0),
-    (gpus) =>
-      `tasks use ${gpus} without a reservation; submit them with --gpus, or set hide_gpus = true in its config`,
+    (gpus) => `tasks use ${gpus} without a reservation; submit them with --gpus`,
   );
   note(
     ({ idleMs }) => idleMs !== null,

@@ -43,8 +43,13 @@ it("shows who uses each card", async () => {
   });
   expect(table).toMatch(new RegExp(`outside +${userInfo().username}: render`));
   expect(table).toMatch(/reserved +\S+: \w{8} train \(83\d MB\)/);
-  expect((await cli.blanket("doctor")).out).toContain("gpu_busy_memory");
   const metrics = await (await node.request("GET", "/metrics")).text();
   expect(metrics).toContain('blanket_gpu_load_ratio{gpu="1"} 0.9');
   expect(metrics).toContain('blanket_gpu_info{gpu="0",model="NVIDIA Test 24GB",state="outside"} 1');
+
+  const large = { processes: [{ pid: process.pid, mib: 5_000, name: "/opt/render" }] };
+  writeNvidiaSmi(directory, { cards: [large, {}] });
+  await eventually("the card is busy by default", async () =>
+    (await cli.blanket("doctor")).out.includes("gpu_busy_memory"),
+  );
 });

@@ -36,7 +36,7 @@ test(
     writeNvidiaSmi(bin, { cards: [{ model: "Test A", load: 87, processes }, outside] });
 
     const table = page.getByRole("table", { name: "GPUs" });
-    await table.getByRole("row", { name: /Test B Used outside.*render/ }).waitFor();
+    await table.getByRole("row", { name: /Test B Busy.*render/ }).waitFor();
     await table.getByRole("link", { name: "train" }).click();
     await page.locator(".task-gpu", { hasText: /Test A.*87%.*4\.2 GB of 25 GB/ }).waitFor();
     const load = page.getByRole("img", { name: "GPU load. At most 87%." });

@@ -73,6 +73,7 @@ function GpuRow({ gpu }: { readonly gpu: GpuView }) {
             <Badge tone="neutral">Kept for {keptFor.slice(0, shortIdDigits)}</Badge>
           </a>
         )}
+        {currentState(gpu) === "busy" && <span class="muted">over gpu_busy_memory</span>}
         {idleMs !== null && <Badge tone="warning">{idleText(idleMs)}</Badge>}
       </td>
       <td class="number">{load === null ? "–" : `${load}%`}</td>

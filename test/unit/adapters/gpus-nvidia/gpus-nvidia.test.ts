@@ -39,7 +39,7 @@ it.each([
 it("gives up on calls that hang, and limits their number", async () => {
   const { read } = await open("/bin/sleep 60", 50);
   // Each reading makes two calls.
-  const calls = Array.from({ length: limits.gpuQueriesMax / 2 }, read);
+  const calls = Array.from({ length: limits.gpuQueriesMax / 2 }, () => read());
   expect(await read()).toEqual(failed("hangs"));
   for (const call of calls) expect(await call).toEqual(failed("no answer"));
 });

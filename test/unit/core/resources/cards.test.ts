@@ -60,7 +60,7 @@ it("keeps only the cards that the waiting task can use", () => {
 
 it.each([
   [["h10"], [], "no-node", "1 × NVIDIA H100 PCIe (85 GB)"],
-  [["h100"], ["busy"], "gpus-unavailable", "on otter, GPU 0 is in use"],
+  [["h100"], ["busy"], "gpus-unavailable", "gpu_busy_memory on GPU 0"],
   [["h100"], ["broken"], "gpus-unavailable", "on otter, it hangs"],
 ])("explains a wait for %j on cards that are %j", (gpuModel, states, cause, text) => {
   const room = ledgerWith(states, "it hangs").room();

@@ -58,7 +58,7 @@ it.each([
 });
 
 it("chooses a used card last, and does not take its user for the task", async () => {
-  await start({ cards: [used, {}] }, { gpuBusyMemoryBytes: undefined });
+  await start({ cards: [used, {}] }, { gpuBusyMemoryBytes: 1e12 });
   await submit();
   await submit();
   await change(machine);
@@ -67,7 +67,37 @@ it("chooses a used card last, and does not take its user for the task", async ()
     tasks: [{ memoryBytes: 0 }],
     others: [{ program: "python" }],
   });
-  expect(await findings()).toMatchObject([{ text: expect.stringContaining("gpu_busy_memory") }]);
+  expect(await findings()).toEqual([]);
+});
+
+it.each([
+  [2_000, "free"],
+  [6_000, "busy"],
+])("outside a container, a card with %i MiB of no process is %s", async (usedMib, state) => {
+  await start({ cards: [{ usedMib }], isComplete: true });
+  expect(await states()).toBe(state);
+});
+
+it("names the program or the task in the way, and the setting", async () => {
+  await start({ cards: [used, {}] });
+  const holder = await submit();
+  expect((await submit()).reason).toMatch(/python .*gpu_busy_memory on GPU 0/);
+  const stray = await world.submit({});
+  const cards = [used, { processes: [{ pid: 8, mib: 2_000 }] }];
+  await change({ cards, origins: { 8: { taskIds: [stray.id] } } });
+  await end(holder.id);
+  const { reason } = await submit();
+  expect(reason).toContain(`python and task ${stray.id.slice(0, 8)}`);
+  expect(reason).toContain("gpu_busy_memory");
+});
+
+it("does not take an ended task's memory in a slow reading for another program's", async () => {
+  await start({ cards: [{}] });
+  const { id } = await submit();
+  await change({ cards: [used], delayMs: 30_000 });
+  await end(id);
+  await change({ cards: [used], delayMs: 30_000 }, 30_000);
+  expect(await states()).toBe("free");
 });
 
 it("attributes processes by ancestor and by variable, also without a reservation", async () => {

@@ -3,6 +3,7 @@ import { onTestFinished } from "vitest";
 
 import type { ProcessOrigin } from "../../../../src/core/gpu/attribute.ts";
 import { parseCards, parseProcesses, withInstances } from "../../../../src/core/gpu/smi.ts";
+import { limits } from "../../../../src/core/limits.ts";
 import type { EngineOptions } from "../../../../src/engine/base/ports.ts";
 import type { GpuReading } from "../../../../src/ports/gpus.ts";
 import { gpuFindings } from "../../../../src/present/health/gpus.ts";
@@ -11,6 +12,7 @@ import { type FakeGpuMachine, smiAnswers } from "../../../support/nvidia-smi.ts"
 
 type Machine = FakeGpuMachine & {
   delayMs?: number;
+  isComplete?: boolean;
   origins?: Record<number, Partial<ProcessOrigin>>;
 };
 
@@ -24,11 +26,12 @@ const ada = { user: "ada", lineage: [], taskIds: [], isInClosedContainer: false 
 export const used = { processes: [{ pid: 7, mib: 5_000, name: "/bin/python --key=a/b" }] };
 export const configured = { amounts: { gpus: 1 }, gpus: ["0"] };
 
-async function read(): Promise<GpuReading> {
-  const { cards = [], error, hangs, delayMs, origins = {} } = machine;
+async function read(withinMs: number = limits.gpuQueryMsMax): Promise<GpuReading> {
+  const { cards = [], error, hangs, delayMs = 0, origins = {}, isComplete } = machine;
   readings += 1;
-  if (delayMs) await new Promise<void>((resolve) => void world.clock.after(delayMs, resolve));
-  if (hangs) await Promise.withResolvers().promise;
+  const tookMs = hangs ? withinMs : Math.min(delayMs, withinMs);
+  if (tookMs > 0) await new Promise<void>((resolve) => void world.clock.after(tookMs, resolve));
+  if (tookMs === withinMs) return { kind: "failed", problem: "nvidia-smi failed: no answer" };
   if (error) return { kind: "failed", problem: error };
   const answers = smiAnswers(cards);
   const processes = parseProcesses(answers.processes).map((each) =>
@@ -38,6 +41,7 @@ async function read(): Promise<GpuReading> {
     kind: "listed",
     cards: withInstances(parseCards(answers.cards), answers.list),
     processes,
+    isComplete,
   };
 }
 
