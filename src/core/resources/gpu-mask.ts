@@ -64,6 +64,13 @@ export function withGpus(
   };
 }
 
+/** Whether a task without a reservation sets a mask of its own, and its node allows that mask. */
+export function choosesGpus(given: Variables, mask: GpuMask = noMask): boolean {
+  const names = mask.isAmd ? Object.keys(amdVariables("")) : ["CUDA_VISIBLE_DEVICES"];
+  const allowed = withGpus(given, undefined, mask);
+  return names.some((name) => name in given && [given[name], ""].includes(allowed[name]));
+}
+
 /** The task's list if it names no GPU beyond the node's, and otherwise the node's. */
 function narrowed(allowed: string | undefined, wanted: string | undefined): string | undefined {
   if (allowed === undefined || wanted === undefined) return allowed;

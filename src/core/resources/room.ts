@@ -180,6 +180,26 @@ export function heldCards(room: Room): readonly string[] {
     .map(({ id }) => id);
 }
 
+/**
+ * The cards that a task sees if it declares nothing: the free ones, or else the unreserved ones.
+ * Undefined if that is all or none. With none, a forgotten `--gpus` would train on the CPU.
+ */
+export function spareCards(
+  room: Room,
+  busy: readonly string[] = [],
+): readonly string[] | undefined {
+  const cards = room.gpus?.cards;
+  if (cards === undefined) return undefined;
+  const unreserved = cards
+    .filter(
+      ({ state }, index) => state !== "broken" && (room.gpusFree?.[index] ?? wholeGpu) === wholeGpu,
+    )
+    .map(({ id }) => id);
+  const free = unreserved.filter((id) => !busy.includes(id));
+  const spare = free.length > 0 ? free : unreserved;
+  return spare.length > 0 && spare.length < cards.length ? spare : undefined;
+}
+
 /** The same node without any attempts. */
 export function idleRoom({ capacity, gpus }: Room): Room {
   return { capacity, used: {}, ...(gpus && { gpus }) };

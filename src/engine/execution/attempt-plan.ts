@@ -11,6 +11,7 @@ import { bytesOfAll, largeBlobs, noRoom } from "../../core/output/large-files.ts
 import type { TypeFault } from "../../core/placement/why.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { choosePorts } from "../../core/resources/ports.ts";
+import { spareCards } from "../../core/resources/room.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isInputFile } from "../../core/spec/group-files.ts";
 import { isPack } from "../../core/spec/kinds.ts";
@@ -98,6 +99,9 @@ export function planAttempt(
     refusal,
     traits,
     reserved,
+    spareGpus: traits.isLocal
+      ? spareCards(deps.workers.ledger.room(), session.busyGpus)
+      : undefined,
     places: traits.isLocal ? placesOfAttempt(deps.ports, working, attempt, reserved) : undefined,
   });
   const journal = {

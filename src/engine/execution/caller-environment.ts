@@ -43,6 +43,7 @@ export function callerVariables(
   spec: TaskSpec,
   planned: RunRequest["environment"],
   given: Environment,
+  hasDefaultMask = false,
 ): Environment {
   const weak = weakVariables(options, spec);
   // The caller's GPU mask may be of another machine, so it must not alter the node's or a job's.
@@ -57,19 +58,27 @@ export function callerVariables(
   );
   // Only then does `withStdinAndCwd` add the script.
   const hasScript = spec.cwd !== undefined && takesFunctions(spec);
+  const { CUDA_VISIBLE_DEVICES } = given;
   return {
     ...Object.fromEntries(kept),
+    ...(hasDefaultMask && CUDA_VISIBLE_DEVICES !== undefined && { CUDA_VISIBLE_DEVICES }),
     ...(hasScript && scriptVariables(given, runsAs(spec) !== undefined)),
   };
 }
 
 /** Add it before the hook of packs, which passes the variables on to its items. */
 export function createUnsealHook(deps: UnsealDeps): StartHook {
-  async function prepare({ task, request }: StartingAttempt): Promise<Prepared> {
+  async function prepare({ task, request, plan }: StartingAttempt): Promise<Prepared> {
     const { spec } = task.working.decided;
     try {
       const given = await unsealEnvironment(deps, task.working);
-      const added = callerVariables(deps.options, spec, request.environment, given);
+      const added = callerVariables(
+        deps.options,
+        spec,
+        request.environment,
+        given,
+        plan.hasDefaultMask,
+      );
       const environment = { ...request.environment, ...added };
       return { kind: "ready", request: { ...request, environment } };
     } catch (error) {

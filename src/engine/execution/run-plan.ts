@@ -2,16 +2,14 @@ import { isAllocationJob } from "../../core/allocation/allocation.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { crontabDriverName } from "../../core/driver/names.ts";
-import { unmixedMask } from "../../core/gpu/identify.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import { firstKnownAttempt } from "../../core/record/attempts.ts";
 import { type TaskRecord, startingFiles } from "../../core/record/record.ts";
 import { cpuVariables, threadVariables } from "../../core/resources/cpu-variables.ts";
-import { gpuVariableNames, withGpus } from "../../core/resources/gpu-mask.ts";
 import { type Reservation, runLimits } from "../../core/resources/ledger.ts";
 import { oomPolicyOf } from "../../core/resources/oom-policy.ts";
-import { isPortResource, portVariables } from "../../core/resources/ports.ts";
+import { portVariables } from "../../core/resources/ports.ts";
 import { asCallersChoice, keyRefusal, pluginRefusal } from "../../core/rights/file-rights.ts";
 import { startsWithWrapper } from "../../core/schedule/cron-wrapper.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
@@ -58,6 +56,7 @@ import {
 } from "../access/task-credential.ts";
 import type { ServedAt, EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import { planGpus } from "./gpu-variables.ts";
 import { inheritedBy } from "./person.ts";
 
 interface RunPlanDeps extends TaskCredentialDeps {
@@ -76,6 +75,8 @@ export type RunPlan =
       readonly type: TaskType;
       /** The variables that the node sets, whatever the task says. */
       readonly fixed: readonly string[];
+      /** The task's GPU mask is only a default, which the caller of `run --here` may replace. */
+      readonly hasDefaultMask: boolean;
       /** The directories that the variables name. They must exist before the start. */
       readonly places?: ShellPlaces;
       /** The variables that the command must not get from the node or from a client. */
@@ -97,6 +98,8 @@ interface PlannedRun {
   readonly refusal?: string | undefined;
   readonly traits: DriverTraits;
   readonly reserved: Reservation | undefined;
+  /** The only cards to show to a task that neither declares resources nor chooses GPUs. */
+  readonly spareGpus?: readonly string[] | undefined;
   readonly places?: ShellPlaces | undefined;
 }
 
@@ -138,12 +141,17 @@ function planAllowedRun(
     ...blanketVariables(deps, served, run, directory),
   };
   const { variables: forShells, ...apart } = planShells(options, run, merged);
-  const { own, gpuNames } = planGpus(deps, run, { ...forShells, ...merged, ...fixed });
+  const { own, gpuNames, hasDefaultMask } = planGpus(deps, run, {
+    ...forShells,
+    ...merged,
+    ...fixed,
+  });
   const inherited = () => inheritedNames(options, spec, own);
   return {
     kind: "ready",
     type,
     fixed: [...Object.keys(fixed), ...gpuNames],
+    hasDefaultMask,
     ...apart,
     typeEnvironment: defaults,
     creates: creates?.path,
@@ -182,25 +190,6 @@ function whyDriverRefuses(
   if (refusal !== undefined) return refusal.message;
   if (spec.account === undefined || traits.isLocal) return undefined;
   return `an external worker cannot run a task as ${spec.account}.`;
-}
-
-function planGpus(
-  { options, session }: RunPlanDeps,
-  { traits, reserved }: PlannedRun,
-  given: Environment,
-) {
-  // The node's mask and `hide_gpus` mean nothing on another machine.
-  const mask = traits.isLocal ? options.capacity?.gpuMask : undefined;
-  // A task that reserves other resources sees no GPU, also before the ledger knows the cards.
-  const isEarly =
-    session.isAwaitingGpus && !Object.keys(reserved?.amounts ?? {}).every(isPortResource);
-  const unreserved = traits.isLocal && (options.hideGpus || isEarly) ? [] : undefined;
-  const gpus = reserved?.gpus?.map((id) => session.renumberedGpus?.get(id) ?? id) ?? unreserved;
-  if (mask === undefined && gpus === undefined) return { own: given, gpuNames: [] };
-  const own = { ...withGpus(given, gpus, mask) };
-  const visible = own["CUDA_VISIBLE_DEVICES"];
-  if (visible) own["CUDA_VISIBLE_DEVICES"] = unmixedMask(visible, session.knownGpus);
-  return { own, gpuNames: gpuVariableNames };
 }
 
 function planShells(

@@ -72,14 +72,20 @@ function isDetached({ task }: StartingAttempt): boolean {
 
 function readyFor(
   { options }: ArrivalsDeps,
-  { task, request }: StartingAttempt,
+  { task, request, plan }: StartingAttempt,
   { terminal, environment = {} }: OpenFrame,
 ): Extract<Prepared, { kind: "ready" }> {
   const { spec } = task.working.decided;
   const given = Object.entries(environment).filter(([name]) => spec.here ?? name === "TERM");
   return {
     kind: "ready",
-    environment: callerVariables(options, spec, request.environment, Object.fromEntries(given)),
+    environment: callerVariables(
+      options,
+      spec,
+      request.environment,
+      Object.fromEntries(given),
+      plan.hasDefaultMask,
+    ),
     ...(spec.tty && terminal && { io: { terminal, isInteractive: true } }),
   };
 }

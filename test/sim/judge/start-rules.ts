@@ -9,6 +9,9 @@ import { capacityFault } from "./capacity-rule.ts";
 import { wasPreempted } from "./preemption-rules.ts";
 import type { SeenRun, TaskFacts } from "./task-facts.ts";
 
+/** A task that declares nothing sees the spare cards, and reserves none of them. */
+const undeclared = new WeakSet<object>();
+
 /** A command that starts just now, and all that was seen of its task before. */
 export interface Start {
   readonly facts: TaskFacts;
@@ -83,8 +86,14 @@ const lastingRules: readonly Rule[] = [
     return `it has the driver ${spec.driver ?? "local"}, and another one starts it`;
   },
 
-  function fits({ machine }) {
-    return capacityFault(machine.capacity, machine.keeper().requests());
+  function fits({ machine, request }) {
+    const spec = machine.disk().get("task", request.id)?.decided.spec;
+    if (spec !== undefined && spec.resources === undefined) undeclared.add(request);
+    const declared = machine
+      .keeper()
+      .requests()
+      .filter((each) => !undeclared.has(each));
+    return capacityFault(machine.capacity, declared);
   },
 
   function hasSlot({ machine }) {

@@ -50,6 +50,15 @@ describe("the command", () => {
     expect(callerVariables(options, { ...spec, driver: "slurm" }, {}, given)).toEqual({});
   });
 
+  it("has the caller's GPU mask in place of the spare cards", () => {
+    const spare = { CUDA_VISIBLE_DEVICES: "1" };
+    const given = { CUDA_VISIBLE_DEVICES: "" };
+    const spec = { environment: {} } as TaskSpec;
+    const options = { baseEnvironment: {} } as EngineOptions;
+    expect(callerVariables(options, spec, spare, given, true)).toEqual(given);
+    expect(callerVariables(options, spec, spare, {}, true)).toEqual({});
+  });
+
   // systemd/systemd#3355 and jupyter/notebook#1411.
   it.each([
     ["/run/user/1000", "/run/user/1000"],

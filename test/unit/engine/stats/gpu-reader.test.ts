@@ -64,9 +64,10 @@ it("holds only the GPU task for one slow reading, and pauses in proportion", asy
   await change({ cards: [used, {}], delayMs: 20_000 });
   await submit();
   await world.submit({});
-  expect(placed()).toEqual([undefined]);
+  // The task that declares nothing goes by the last reading.
+  expect(placed()).toEqual(["0"]);
   await change(machine, 20_000);
-  expect(placed()).toEqual([undefined, "1"]);
+  expect(placed()).toEqual(["0", "1"]);
   expect(await findings()).toMatchObject([{ text: expect.stringContaining("persistence") }, {}]);
   expect(await readingsIn(120_000)).toBe(2);
 });
@@ -84,7 +85,7 @@ it("stops announcing outside use that it no longer watches", async () => {
   await change({ hangs: true }, 70_000);
   expect(await submit()).toMatchObject({
     state: "WAITING",
-    reason: expect.not.stringContaining("outside"),
+    reason: expect.not.stringContaining("gpu_busy_memory"),
   });
 });
 
