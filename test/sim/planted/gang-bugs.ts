@@ -32,7 +32,7 @@ export const gangBugs: Bugs = {
   },
   "gang-stalls": {
     what: "a gang keeps its claims although no node takes its other members (F57)",
-    story: "competing-gangs",
+    story: "crossed-gangs",
     changes: [{ file: "src/core/gang/advance.ts", text: " && !isStalled", fault: "" }],
   },
   "checkpoint-dropped": {

@@ -18,6 +18,24 @@ const competingGangs: Story = {
   },
 };
 
+/** An urgent gang arrives just when another has claimed some of its nodes, and each lacks one. */
+const crossedGangs: Story = {
+  machines: 3,
+  slots: 1,
+  async tell(scene) {
+    const [first, , last] = (await begin(scene)) as [Machine, Machine, Machine];
+    for (let round = 0; round < 12; round += 1) {
+      for (const [priority, machine] of [first, last].entries()) {
+        const submission = orderOf("plain", `gang-${round}-${priority}`, { gang: 3, priority });
+        machine.ask((control) => control.submit(submission, "user")).catch(() => undefined);
+        await scene.pass(round);
+      }
+      await scene.pass(15_000);
+    }
+    await scene.rest();
+  },
+};
+
 /** The ranks of a gang save checkpoints, and then one of their nodes loses power. */
 const resumedGang: Story = {
   machines: 4,
@@ -56,6 +74,7 @@ const savingGang: Story = {
 
 export const gangStories = {
   "competing-gangs": competingGangs,
+  "crossed-gangs": crossedGangs,
   "resumed-gang": resumedGang,
   "saving-gang": savingGang,
 };
