@@ -1,8 +1,9 @@
 // The parts of `why` that are about kept room.
 
 import type { TaskCause } from "../../core/causes.ts";
+import type { NodeId } from "../../core/ids.ts";
 import type { Blocker, KeptForOther, Why } from "../../core/placement/explanation.ts";
-import type { Occupant } from "../../core/placement/host.ts";
+import { fits, type Occupant } from "../../core/placement/host.ts";
 import { advisedTimeoutMs, deadlineFor, outlookOf } from "../../core/placement/kept-room.ts";
 import { mayPreempt } from "../../core/placement/preemption.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -51,6 +52,21 @@ export function keptRoomOf(deps: ExplainRoomDeps, asked: TaskRecord): Pick<Why, 
   const startsBy = outlooks.length < lacking ? Infinity : Math.max(...times);
   const nodes = outlooks.map(({ node, blockers }) => ({ node, blockers }));
   return { keptRoom: { task: task.id, nodes, startsBy: timeOrNull(startsBy) } };
+}
+
+/** Set if only preemptible tasks are in a gang's way on this node. */
+export function whyPreemptsLater(
+  deps: ExplainRoomDeps,
+  asked: TaskRecord,
+  node: NodeId,
+): string | undefined {
+  const { id, decided } = gangOrSelf(deps, asked);
+  if (!isGang(decided.spec)) return undefined;
+  const room = deps.keptRooms.list().find((each) => each.node === node && each.record.id === id);
+  if (room === undefined || fits(room.host(), room.kept().task.needs)) return undefined;
+  const outlook = outlookOf(room.host(), room.kept(), deps.members.time());
+  if (outlook?.blockers.length !== 0) return undefined;
+  return "will stop preemptible tasks for it, once all its nodes have room";
 }
 
 function gangOrSelf({ replica }: ExplainRoomDeps, record: TaskRecord): TaskRecord {

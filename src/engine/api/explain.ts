@@ -46,7 +46,12 @@ import { withKeptRoom } from "../query/kept-reason.ts";
 import { type SubmittersDeps, whySubmitterStuck } from "../query/submitters.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
-import { type ExplainRoomDeps, keptForOthersOf, keptRoomOf } from "./explain-room.ts";
+import {
+  type ExplainRoomDeps,
+  keptForOthersOf,
+  keptRoomOf,
+  whyPreemptsLater,
+} from "./explain-room.ts";
 
 export interface ExplainDeps extends SubmittedFileDeps, SubmittersDeps, ExplainRoomDeps {
   readonly picker: Picker;
@@ -167,6 +172,7 @@ function nodeWhy(deps: ExplainDeps, record: TaskRecord, node: NodeView): NodeWhy
       whyNotForPerson(deps.members.find(node.id as NodeId)?.member, record.decided.spec) ??
       whyOutlastsNode(deps, record, node.id as NodeId) ??
       healthReasonOf(deps, record, node) ??
+      whyPreemptsLater(deps, record, node.id as NodeId) ??
       reasonOf(deps, record, node),
   };
 }

@@ -50,12 +50,18 @@ export async function nextGangChange(
   }
   const facts = await factsOf(deps, group, gang);
   const next = advanceTry(gang, facts);
-  if (next !== gang) return { spec: { ...spec, progress: { ...before, gang: next } } };
+  if (next !== gang) return { spec: { ...spec, progress: withTry(before, next, facts.now) } };
   const notBefore = gang.stop?.againAt;
   if (haveEnded && notBefore !== undefined) {
     return nextTry(deps, group, counted, { failures: gang.failures, notBefore });
   }
   return haveEnded || isStranded(gang, facts) ? ending(deps, group, plan, counted) : undefined;
+}
+
+/** The wait for nodes is no part of a gang's run time. */
+function withTry(before: Progress, gang: GangTry, now: number): Progress {
+  const isFirstStart = gang.number === 1 && gang.go !== before.gang?.go;
+  return { ...before, gang, ...(isFirstStart && { startedAt: now }) };
 }
 
 async function factsOf(deps: GangChangeDeps, group: TaskRecord, gang: GangTry): Promise<GangFacts> {

@@ -44,13 +44,17 @@ describe.each(["gpus", "cpus", "seats"])("a gang that waits for the %s of one no
   }
 
   it("claims and preempts nothing until it can start", async () => {
-    const { long, sweep, gang, count, cancel, pass, find, runsOf } = await startWaiting();
+    const { long, sweep, gang, count, cancel, pass, find, runsOf, at } = await startWaiting();
     await pass(minuteMs);
     expect([await count(sweep, "RUNNING"), await count(gang, "CLAIMED")]).toEqual([11, 0]);
     expect((await find(gang)).reason).toMatch(/^2 of 3 nodes have room; needs/);
+    const { nodes } = await at((control) => control.why(gang.id));
+    expect(nodes.filter(({ reason }) => reason.startsWith("will stop"))).toHaveLength(2);
     await cancel(long);
     await pass(15_000);
     expect([runsOf("ddp").length, await count(sweep, "RUNNING")]).toEqual([3, 0]);
+    const { createdAt, startedAt } = await find(gang);
+    expect(Date.parse(startedAt) - Date.parse(createdAt)).toBeGreaterThan(minuteMs);
   });
 
   it("lets short and urgent tasks use its room, but no others", async () => {

@@ -304,3 +304,27 @@ test("the next try waits for the cleanups of the last one", async () => {
   expect(cleanup.environment).toMatchObject(shared);
   expect((await find(cleanup)).name).toContain(`rank 0 of ${gang.id.slice(0, 8)}`);
 });
+
+test("external workers take the members of a gang, also if one comes late", async () => {
+  const { machines, at, job, pass, list } = await startGroupCluster();
+  const ranks = [];
+  const workers = [];
+  for (const node of ["otter", "badger"]) {
+    const [{ id }] = await at((control) => control.addExternalWorkers(["far"], 1, 600_000), node);
+    workers.push(async () => {
+      const signal = new AbortController().signal;
+      let work;
+      while (work === undefined)
+        work = await machines[node].ask((control) => control.claimTask(id, signal));
+      ranks.push(work.environment["BLANKET_RANK"]);
+    });
+  }
+  void workers[0]();
+  const gang = await job("g", { gang: 2, tags: ["far"] });
+  await pass(120_000);
+  const members = await list({ parent: gang.id });
+  expect([ranks, members.every(({ attempt }) => attempt < 7)]).toEqual([[], true]);
+  void workers[1]();
+  await pass(5_000);
+  expect(ranks.toSorted((a, b) => a - b)).toEqual(["0", "1"]);
+});
