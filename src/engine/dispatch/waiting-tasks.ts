@@ -7,6 +7,7 @@ import {
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { gangOf } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import { expiryOf } from "../../core/task/expiry.ts";
 import { endsWithChange, type StartBlocker } from "../../core/task/start-blocker.ts";
@@ -207,10 +208,13 @@ function isBlocked({ replica, startGate }: WaitingDeps, { id }: WaitingTask): bo
 }
 
 function waitingTask(deps: WaitingDeps, record: TaskRecord): WaitingTask {
-  const { id, createdAt, fast } = record;
+  const { id, fast } = record;
   const { spec, value } = record.decided;
+  const gang = gangOf(spec);
+  // The members of a gang stay together in their queue.
+  const { createdAt } = (gang && deps.replica.live(gang)?.working) ?? record;
   const timeoutMs =
-    spec.resources || spec.member?.gang ? timeLimitOf(deps, spec).timeoutMs : Infinity;
+    spec.resources || gang ? timeLimitOf(deps, spec).timeoutMs : Infinity;
   return {
     id,
     priority: spec.priority,
@@ -219,7 +223,7 @@ function waitingTask(deps: WaitingDeps, record: TaskRecord): WaitingTask {
     bottleneck: bottleneckOf(spec),
     needs: needsOf(spec),
     ...(fast !== undefined && value.n === 0 && { fast }),
-    ...(spec.member?.gang && { gang: spec.member.group, gangSize: spec.member.gang.size }),
+    ...(spec.member?.gang && { gang, gangSize: spec.member.gang.size }),
     ...timeoutClassOf(timeoutMs),
   };
 }
