@@ -129,7 +129,7 @@ function uncounted(needs: Needs): string {
 }
 
 /** Set if some node could run the task, were its cards not busy or broken. */
-function whyNoGpus(needs: Needs, groups: readonly WorkerGroup[]): string | undefined {
+export function whyNoGpus(needs: Needs, groups: readonly WorkerGroup[]): string | undefined {
   const texts = groups
     .filter((group) => group.total > 0 && acceptsTasks(group) && matches(needs, group))
     .flatMap(({ node, room }) => {

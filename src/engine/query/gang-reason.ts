@@ -4,7 +4,7 @@ import { describeNodes, describeTooFew } from "../../core/gang/lineup.ts";
 import { poolShortfall } from "../../core/gang/pool.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { outlookOf } from "../../core/placement/kept-room.ts";
-import { whyWaiting } from "../../core/placement/why.ts";
+import { whyNoGpus, whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import type { GangTry } from "../../core/spec/gang-try.ts";
@@ -111,7 +111,10 @@ function whyTooFew(deps: GangReasonDeps, group: TaskRecord, gang: GangTry, eligi
   const [unprepared] = ranks.flatMap((rank) => whyUnprepared(deps.members, rank) ?? []);
   if (unprepared !== undefined) return unprepared;
   const why = eligible === 0 ? whyNoMore(deps, group, []) : "";
-  return why === "" ? describeTooFew(gang.members.length, eligible) : why;
+  if (why !== "") return why;
+  const needs = needsOf(group.decided.spec);
+  const cards = whyNoGpus(needs, workerGroups(deps, needs));
+  return describeTooFew(gang.members.length, eligible) + (cards ? `; ${cards}` : "");
 }
 
 function whyUnpermitted(deps: GangReasonDeps, gang: GangTry): string | undefined {

@@ -5,6 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import { parseCards } from "../../../../src/core/gpu/smi.ts";
+import { type Capacity, noCapacity } from "../../../../src/core/resources/room.ts";
 import type { GpuReading } from "../../../../src/ports/gpus.ts";
 import { type FakeGpuMachine, smiAnswers } from "../../../support/nvidia-smi.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
@@ -14,16 +15,16 @@ const working = { cards: [{}, {}] };
 const busy = { cards: [{ usedMib: 9_000 }, { usedMib: 9_000 }] };
 const resources = { gpus: 2 };
 
-async function startLab() {
+async function startLab(ofRabbit: Capacity = noCapacity) {
   const otter: { machine: FakeGpuMachine } = { machine: working };
   async function read(): Promise<GpuReading> {
     const { cards = [], error } = otter.machine;
     if (error !== undefined) return { kind: "failed", problem: error };
     return { kind: "listed", cards: parseCards(smiAnswers(cards).cards), processes: [] };
   }
-  const node = { capacity: { amounts: {}, gpus: [] }, gpusPerOwner: 2 };
+  const node = { capacity: noCapacity, gpusPerOwner: 2 };
   const cluster = await startVirtualCluster({
-    rabbit: node,
+    rabbit: { ...node, capacity: ofRabbit },
     otter: { ...node, tags: ["node:otter"], gpus: { read }, gpuBusyMemoryBytes: 1e9 },
   });
   async function show(next: FakeGpuMachine): Promise<void> {
@@ -56,6 +57,14 @@ describe.each([
     await cluster.pass(8_000);
     expect(cluster.starts("otter")).toBe(1);
   });
+});
+
+it("tells a gang about the cards of the nodes that it lacks", async () => {
+  const { cluster, show } = await startLab({ amounts: { gpus: 1 }, gpus: ["0"] });
+  await show(busy);
+  const { id } = await cluster.submit("rabbit", 60_000, { resources: { gpus: 1 }, gang: 2 });
+  await cluster.pass(2_000);
+  expect((await cluster.reaches("rabbit", id, "WAITING")).reason).toContain("gpu_busy_memory");
 });
 
 it("gives a node with busy cards its member of an array for each node", async () => {
