@@ -25,6 +25,8 @@ const sampleEveryMs = 50;
 const windowMs = 60_000;
 /** How long a disk's figures are believed. */
 const diskMs = 5_000;
+/** Readings this close together share one status, because the end of each task asks for it. */
+const sharedMs = 10;
 
 /** Also watches the machine's users and logind, and logs what needs attention. */
 export async function probeHost(
@@ -57,10 +59,12 @@ export function createHostProbe(
   let windowFrom = performance.now();
   let disk = diskOf(dataDirectory);
   let diskReadAt = performance.now();
+  let last: { readonly at: number; readonly status: HostStatus } | undefined;
 
   return {
     read(diskAgeMsMax = diskMs) {
       const now = performance.now();
+      if (last && now - last.at < sharedMs && now - diskReadAt < diskAgeMsMax) return last.status;
       if (now - diskReadAt >= diskAgeMsMax) {
         disk = diskOf(dataDirectory);
         diskReadAt = now;
@@ -70,7 +74,7 @@ export function createHostProbe(
         delays.reset();
         windowFrom = now;
       }
-      return {
+      const status: HostStatus = {
         pid: process.pid,
         uptimeSeconds: Math.floor(process.uptime()),
         // These three are slow to read, and the end of each task asks only for the disk.
@@ -90,6 +94,8 @@ export function createHostProbe(
         taskUser,
         ...logins?.(),
       };
+      last = { at: now, status };
+      return status;
     },
     stop: () => void delays.disable(),
   };

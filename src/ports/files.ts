@@ -323,6 +323,8 @@ export interface Files extends BlobFiles {
    * outcome without one shares its write with the next claim. Never throws.
    */
   hasFile(id: TaskId, name: string, attempt?: number): boolean;
+  /** Whether the current attempt left only logs. False if its directory cannot be read. */
+  hasOnlyLogs(id: TaskId): boolean;
   /**
    * Whether the attempt's directory has only Blanket's own files and unchanged inputs. False if it
    * has many inputs, or cannot be read. Synchronous, like `hasFile`.

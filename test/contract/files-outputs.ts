@@ -81,6 +81,10 @@ export function describeOutputs(name: string, open: () => Promise<FilesHarness>)
         true,
         false,
       ]);
+      expect(files.hasOnlyLogs(id)).toBe(false);
+      await files.prepare({ ...plan, attempt: 3 });
+      await files.appendLog(id, "stdout", Buffer.from("text"), 3);
+      expect(files.hasOnlyLogs(id)).toBe(true);
     });
 
     it("belong to one attempt, whose directory the next one can drop", async () => {

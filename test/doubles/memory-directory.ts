@@ -95,6 +95,11 @@ export function hasOnly(uploads: WeakMap<MemoryFile, string>, directory?: Direct
   return directory !== undefined && [...directory].every(isGiven);
 }
 
+export function hasOnlyLogs(directory?: Directory): boolean {
+  const isLog = (path: string) => /^blanket\.std(?:out|err)\.log$/.test(path);
+  return directory !== undefined && [...directory.keys()].every(isLog);
+}
+
 /** See `Files.removeEnvironments`. */
 export async function* dropEnvironments(
   there: Directory | undefined,

@@ -26,6 +26,7 @@ import {
   entriesOf,
   entriesUnder,
   hasOnly,
+  hasOnlyLogs,
   joined,
   nodeAt,
   untarred,
@@ -282,6 +283,7 @@ export function createMemoryFiles(
     },
     hasFile: (id, name, attempt) =>
       nodeAt(directories.get(nameOf(id, attempt)), name) !== undefined,
+    hasOnlyLogs: (id) => hasOnlyLogs(directories.get(nameOf(id))),
     wroteNoFiles: (id, attempt) => hasOnly(uploads, directories.get(nameOf(id, attempt))),
     pathExists: async (path) =>
       Object.keys(sources).some((source) => `${source}/`.startsWith(`${path}/`)),

@@ -12,7 +12,7 @@ import { createBlobs, type Blobs } from "./blobs/blobs.ts";
 import { createDiskCopies } from "./copies.ts";
 import { diskFault, guarded } from "./fault.ts";
 import { listInputs, saveInputs } from "./inputs/input-list.ts";
-import { hasOnlyInputs } from "./inputs/only-inputs.ts";
+import { hasOnlyInputs, hasOnlyLogs } from "./inputs/only-inputs.ts";
 import { findIncludes, isEmpty, placeInputs, placeResult } from "./inputs/place-files.ts";
 import { openWithItems } from "./item-files.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
@@ -213,6 +213,7 @@ function outputAccess(
   | "openInTar"
   | "compress"
   | "hasFile"
+  | "hasOnlyLogs"
   | "wroteNoFiles"
   | "pathExists"
 > {
@@ -237,6 +238,7 @@ function outputAccess(
         return true;
       }
     },
+    hasOnlyLogs: (id) => hasOnlyLogs(pathOf(id)),
     wroteNoFiles: (id, attempt) => hasOnlyInputs(pathOf(id, attempt)),
     pathExists,
   };

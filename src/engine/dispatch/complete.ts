@@ -134,12 +134,15 @@ function ended(
   }
   if (collected.get(task) === attempt) return;
   const grows = growsMemory(task.working.decided.spec.retry, outcome);
+  const hasOnlyLogs =
+    mayBeEmpty(task.working, attempt, outcome) && deps.ports.files.hasOnlyLogs(id);
   if (
     !grows &&
     !savesPaths(task.working, outcome) &&
-    !hasAnythingToCollect(deps, task.working, outcome)
+    !hasAnythingToCollect(deps, task.working, outcome, hasOnlyLogs)
   ) {
-    return concludeWith(deps, task, attempt, outcome);
+    const noted: Outcome = hasOnlyLogs ? { wroteNoFiles: true, ...outcome } : outcome;
+    return concludeWith(deps, task, attempt, noted);
   }
   collected.set(task, attempt);
   void collectAndConclude(deps, task, attempt, exit);
@@ -239,6 +242,7 @@ function withFilesNoted(
   attempt: number,
   outcome: Outcome,
 ): Outcome {
+  if (outcome.wroteNoFiles) return outcome;
   const isEmpty =
     mayBeEmpty(record, attempt, outcome) && ports.files.wroteNoFiles(record.id, attempt);
   return isEmpty ? { ...outcome, wroteNoFiles: true } : outcome;

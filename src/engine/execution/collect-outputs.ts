@@ -1,7 +1,7 @@
 import { backoffMs } from "../../core/backoff.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { NodeId, TaskId } from "../../core/ids.ts";
+import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { staysOn } from "../../core/membership/sleep.ts";
 import { largeBlobs, secondCopyOrder } from "../../core/output/large-files.ts";
@@ -52,19 +52,16 @@ const peerWaitMs = 3_000;
 
 /** Whether the task's current attempt left anything to collect. It runs for every task. */
 export function hasAnythingToCollect(
-  { ports }: CollectDeps,
+  { ports: { files } }: CollectDeps,
   { id, decided, namedFiles }: TaskRecord,
   { kind }: Outcome,
+  hasOnlyLogs: boolean,
 ): boolean {
   if (decided.spec.member?.pack !== undefined) return true;
   if (kind === "lost") return false;
   if (namedFiles !== undefined) return true;
   if (kind === "success" && decided.spec.outputs !== undefined) return true;
-  return hasReports(ports, id);
-}
-
-/** Whether the task's directory has a file that decides its outcome. */
-export function hasReports({ files }: EnginePorts, id: TaskId): boolean {
+  if (hasOnlyLogs) return false;
   return files.hasFile(id, resultFileName) || files.hasFile(id, failureName);
 }
 

@@ -54,9 +54,9 @@ export function summaryOf(
     isForGpus,
     room,
   };
-  const summary =
-    driver === undefined
-      ? { ...slots, ...(node.keeperProblem !== undefined && { lacksKeeper: true }) }
-      : { ...slots, driver, total: members.size };
+  // Each submission asks for this, so the usual case makes no copy.
+  let summary: WorkerGroup = slots;
+  if (driver !== undefined) summary = { ...slots, driver, total: members.size };
+  else if (node.keeperProblem !== undefined) summary = { ...slots, lacksKeeper: true };
   return node.isShortOfSpace ? withoutSpace(summary) : summary;
 }

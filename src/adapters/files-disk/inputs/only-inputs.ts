@@ -1,12 +1,27 @@
 import { lstatSync, readdirSync, readFileSync, statSync } from "node:fs";
 
 import { errnoOf } from "../../../core/errors.ts";
+import { logName, logStreams } from "../../../core/log/live.ts";
 import { isReservedPath } from "../../../core/output/upload-path.ts";
 import { inputListPath } from "../live-files.ts";
 import { type InputList, parseInputs } from "./input-list.ts";
 
 /** About a hundred inputs. More would take too long for a synchronous check. */
 const listBytesMax = 16_384;
+
+const logNames: ReadonlySet<string> = new Set(logStreams.map(logName));
+
+/** See `Files.hasOnlyLogs`. */
+export function hasOnlyLogs(directory: string): boolean {
+  try {
+    return readdirSync(directory, { withFileTypes: true }).every(
+      (entry) => logNames.has(entry.name) && entry.isFile(),
+    );
+  } catch (error) {
+    if (errnoOf(error, "") !== "") return false;
+    throw error;
+  }
+}
 
 /** See `Files.wroteNoFiles`. */
 export function hasOnlyInputs(directory: string): boolean {
