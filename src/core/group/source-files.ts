@@ -73,11 +73,11 @@ export async function changedSources(
     .toSorted((a, b) => b.changedAt - a.changedAt);
 }
 
-/** Code that changed during the run was more likely edited, unless the run made its directory. */
+/** A file that changed during the run may have been edited, unless something shows otherwise. */
 function isOutput(file: SourceFile, { from, until, written }: SourcesQuery): boolean {
   const isDuringRun = (time: number) => time > from && time <= until;
   if (!isDuringRun(file.changedAt)) return false;
-  return settings.test(file.path) || written.includes(file.path) || isDuringRun(file.directoryAt);
+  return written.includes(file.path) || isDuringRun(file.directoryAt);
 }
 
 function nameOf(path: string): string {

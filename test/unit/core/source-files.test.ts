@@ -22,17 +22,19 @@ test("code and settings are sources, and data is not", () => {
   expect([...sources, "a.csv", "loss.json", "README.md"].filter(isSource)).toEqual(sources);
 });
 
-test("what a step may have written during the run does not count", async () => {
+test("what a step has written during the run does not count", async () => {
   const files = [
     file("old.py", before),
     file("edited.py", during),
     file("job.sh", during),
-    file("hparams.yaml", during),
+    file("config.yaml", during),
+    file("version_1/hparams.yaml", during, "", during),
     file("build/copy.py", during, "", during),
     file("clone/fixed.py", after, "", during),
     file("flow.toml", after),
   ];
-  expect(await counted(files, { written: ["job.sh"] })).toEqual(["clone/fixed.py", "edited.py"]);
+  const edited = ["clone/fixed.py", "edited.py", "config.yaml"];
+  expect(await counted(files, { written: ["job.sh"] })).toEqual(edited);
 });
 
 test("another step's script counts if imports lead to it, or a source cannot be read", async () => {
