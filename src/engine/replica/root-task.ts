@@ -1,6 +1,7 @@
 import { undefinedIf } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isAlwaysRun } from "../../core/schedule/always.ts";
 import { isUnattended } from "../../core/task/stay.ts";
 import type { Replica } from "./replica.ts";
 
@@ -11,7 +12,10 @@ export function rootTask(replica: Pick<Replica, "live">, record: TaskRecord): Ta
   return group === undefined ? record : rootTask(replica, group);
 }
 
-/** Whether the task, or the one that it belongs to, `isUnattended`. False if that is unknown. */
+/**
+ * Whether the task, or the one that it belongs to, `isUnattended`. False if that is unknown, and
+ * for the run of an `@always` schedule, because people work inside servers such as Jupyter.
+ */
 export async function isUnattendedTask(
   replica: Pick<Replica, "fetch">,
   id: TaskId | undefined,
@@ -20,5 +24,6 @@ export async function isUnattendedTask(
   if (!record) return false;
   const { spec } = record.decided;
   const parent = spec.member?.group ?? spec.cleanupOf?.id;
-  return parent ? isUnattendedTask(replica, parent) : isUnattended(spec);
+  if (parent) return isUnattendedTask(replica, parent);
+  return isUnattended(spec) && !isAlwaysRun(spec);
 }

@@ -95,6 +95,19 @@ test("a task follows the one that submitted it, through members and generations"
   expect(known).toEqual([false, false, true, true]);
 });
 
+test("a task from inside a server stays", async () => {
+  const { at, run, pass, age, isKnown } = await start();
+  const definition = { ...scheduleDefaults, when: "@always", task: plain };
+  await at((control) => control.setSchedule("notebook", { definition }, "test"));
+  await pass(5_000);
+  const [server] = await at((control) => control.list({}, { offset: 0, limit: 1 }));
+  expect(server.schedule).toBe("notebook");
+  const child = await run({ submittedFrom: server.id });
+  await at((control) => control.removeSchedule("notebook"));
+  await age(8);
+  expect(await isKnown(child)).toBe(true);
+});
+
 test("a person's retry stays, and that of a schedule's run does not", async () => {
   const { script, run, schedule, runOf, retry, retryWith, ended, members, at, age, isKnown } =
     await start();
