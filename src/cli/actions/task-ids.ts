@@ -252,8 +252,9 @@ async function allTasks(client: Client, all: AllOf | undefined): Promise<readonl
     say(`skipped ${taskCount(retried)} already retried; to retry one again, pass its id`);
   }
   if (found.length + retried === 0) sayNoMatch({ ...query, states });
-  if (all.freesSpace) await sayFreedSpace(client, { ...query, states }, found);
-  await confirmAll(client, all, found);
+  if (all.use !== "read" && found.length > 0)
+    await announce(client, all, { ...query, states }, found);
+  if (found.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(found.length)}?`);
   return found.toReversed();
 }
 
@@ -307,20 +308,21 @@ async function* candidates(client: Client, all: AllOf, query: TaskQuery) {
     if (task.state !== "PAUSED" || causeOf(task) === "restored") yield task;
 }
 
-async function confirmAll(client: Client, all: AllOf, found: readonly Selected[]): Promise<void> {
-  if (all.use !== "read" && found.length > 0) {
-    const caller = await client.whoami();
-    const mine = namesOf({ owner: caller.owner, isLocal: caller.name === "local" });
-    const others = found.flatMap(({ owner = "" }) => (mine.includes(owner) ? [] : owner));
-    const counts = [...Map.groupBy(others, String)].map(([owner, { length }]) => ({
-      owner,
-      tasks: length,
-    }));
-    const belong = `${others.length} of ${taskCount(found.length)} ${others.length === 1 ? "belongs" : "belong"}`;
-    if (others.length > 0)
-      say(`${belong} to others (${countsByOwner(counts)}); --mine selects only yours`);
-  }
-  if (found.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(found.length)}?`);
+/** Says what a change frees, and how many of its tasks belong to others. */
+async function announce(client: Client, all: AllOf, query: TaskQuery, found: readonly Selected[]) {
+  const caller = await client.whoami();
+  const names = namesOf({ owner: caller.owner, isLocal: caller.name === "local" });
+  const isMine = ({ owner = "" }: Selected) => names.includes(owner);
+  if (all.freesSpace && caller.own)
+    await sayFreedSpace(client, { ...query, mine: true }, found.filter(isMine));
+  else if (all.freesSpace) await sayFreedSpace(client, query, found);
+
+  const others = found.filter((task) => !isMine(task));
+  if (others.length === 0) return;
+  const byOwner = Map.groupBy(others, ({ owner = "" }) => owner);
+  const counts = Array.from(byOwner, ([owner, { length }]) => ({ owner, tasks: length }));
+  const belong = `${others.length} of ${taskCount(found.length)} ${others.length === 1 ? "belongs" : "belong"}`;
+  say(`${belong} to others (${countsByOwner(counts)}); --mine selects only yours`);
 }
 
 async function* newestFirst(client: Client, query: TaskQuery) {

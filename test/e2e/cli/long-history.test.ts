@@ -43,6 +43,22 @@ test("ps sorts by size, and rm says what it frees", async () => {
   expect(err).toMatch(/removing 2 tasks frees 7\.\d MB/);
 });
 
+test("the freed space leaves out the tasks that a token cannot remove", async () => {
+  const token = (
+    await cli.blanket("token", "create", "--scope", "submit", "--user", "ann", "--own")
+  ).out.trim();
+  await run("shared", "--", write(2));
+  await cli.blanket("run", "--token", token, "--wait", "--name", "shared", "--", write(1));
+  const response = await fetch(`${node.url}/task/bulk`, {
+    method: "POST",
+    headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+    body: JSON.stringify({ action: "remove", filter: { name: "shared" }, dryRun: true }),
+  });
+  expect((await response.json()).frees.totalBytes).toBeLessThan(2e6);
+  const { err } = await cli.blanket("rm", "all", "-y", "--name", "shared", "--token", token);
+  expect(err).toMatch(/removing 1 task frees 1\.\d MB/);
+});
+
 test("removing old tasks spares those that have not ended", async () => {
   const ended = await cli.submitted("echo_task", "--wait");
   const waiting = await cli.submitted("echo_task", "--in", "1h");

@@ -19,7 +19,7 @@ import { hasFailed, taskStates } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { OwnNameControl } from "../../../ports/control/owners.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
-import { submitterOf } from "../callers.ts";
+import { limitsOf, submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
 import { preferOwn } from "../incoming/own-names.ts";
 import { controlFor } from "../incoming/restriction.ts";
@@ -48,8 +48,10 @@ export function serveBulk(
     const matched = await control.count(filter);
     const others = matched - (await control.count({ ...filter, mine: true }));
     const counts = { matched, ...(skipped > 0 && { skipped }), ...(others > 0 && { others }) };
-    if (dryRun)
-      return { ...counts, ...(await freedBy(action, control, filter)), done: 0, failures: [] };
+    if (dryRun) {
+      const allowed = limitsOf(request)?.own ? { ...filter, mine: true } : filter;
+      return { ...counts, ...(await freedBy(action, control, allowed)), done: 0, failures: [] };
+    }
     const tasks = await mapTasks(control, filter, page, ({ id, state, after }) => ({
       id,
       state,
