@@ -15,6 +15,17 @@ from blanket_client import BlanketError, Client, Executor, TaskFailed
 from support import eventually, example, gate, python, run_script, tasks
 
 
+def test_a_shared_name_reads_the_newest_task(client, caplog):
+    _, newest = (client.run("true", name="twin").wait() for _ in range(2))
+    found = client.task("twin")
+    assert found.id == newest.id
+    assert newest.id[:8] in caplog.text
+    for change in (found.cancel, found.retry):
+        with pytest.raises(BlanketError) as raised:
+            change()
+        assert raised.value.code == "ID_AMBIGUOUS"
+
+
 def test_a_future_leads_to_its_log_and_files_and_can_be_stopped(client):
     def train(data):
         print("epoch 1")

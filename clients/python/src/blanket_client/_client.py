@@ -132,15 +132,25 @@ class Client(Session):
         return task
 
     def task(self, reference: str) -> Task:
-        """Finds a task by its id, a prefix of that, its name or its key."""
+        """Finds a task by its id, a prefix of that, its name or its key.
+
+        Of several tasks with that name, it returns the newest. That object can cancel or retry the
+        task only if it is the only unfinished one.
+        """
         if not reference:
             raise ValueError("the task's id or name is empty")
         try:
             return Task(self, self._find(reference))
         except BlanketError as error:
-            if error.code == "ID_AMBIGUOUS" and "newest" in error.details:
-                error.args = (f"{error} tasks(name={reference!r}) lists them, oldest first.",)
-            raise
+            if error.code != "ID_AMBIGUOUS" or "newest" not in error.details:
+                raise
+            task = Task(self, self._find(error.details["newest"]))
+            if error.details.get("unfinished") != task.id:
+                task._ambiguity = error
+            self._warn_once(
+                f"several tasks have the name {reference!r}; using the newest, {task.id[:8]}"
+            )
+            return task
 
     def tasks(self, *, ids: Sequence[str] | None = None, **filters: Any) -> Iterator[Task]:
         """All tasks that match these filters of `GET /task/`, or the first `limit` of them."""

@@ -49,6 +49,8 @@ class Task(Identified):
         self._cluster = client._cluster
         # Only the object that a submission returned has it.
         self._sent: Sent | None = None
+        # Set if a name of several tasks has found it. That is enough to read, but not to change.
+        self._ambiguity: BlanketError | None = None
 
     def __repr__(self) -> str:
         return f"<Task {self.id[:8]} {self.state}>"
@@ -135,6 +137,8 @@ class Task(Identified):
         return self._client._failure(self.fields)
 
     def cancel(self) -> None:
+        if self._ambiguity is not None:
+            raise self._ambiguity
         self._client.cancel(ids=[self.id])
         self.refresh()
 
@@ -143,6 +147,8 @@ class Task(Identified):
 
         file: the new version of the file that was submitted. Its included files are sent too.
         """
+        if self._ambiguity is not None:
+            raise self._ambiguity
         name = self.fields["type"]
         if file is not None and not is_path(name):
             raise ValueError(f"task {self.id} has the stored type {name}, so it takes no file")
