@@ -166,7 +166,7 @@ async function followMissing(state: State, type: string, paths: readonly string[
   const checks = Math.min((absent.get(type) ?? 0) + 1, checksMax);
   const isGone = checks >= checksToPause;
   if (isGone && !isMarked(state, type)) await setGone(state, type, paths, true);
-  if (isGone && (checks === checksToStop || newTexts(state, paths).length > 0)) {
+  if (isGone && (checks === checksToStop || newFiles(state, paths).some((file) => file.type))) {
     const file = watchedFile(state, type, paths);
     for (const name of await control.stopServersOf(file, `node ${config.name}`))
       log.warn(`stopped the run of the schedule ${name}, because its file has left ${directory}`);
@@ -179,18 +179,21 @@ function isMarked({ applied }: State, type: string): boolean {
   return applied.get(type)?.startsWith(goneMark) === true;
 }
 
-function newTexts(state: State, paths: readonly string[]): readonly string[] {
+function newFiles(state: State, paths: readonly string[]): readonly TypeSource[] {
   return paths.flatMap((path) => {
     const name = typeNameOf(basename(path)) ?? "";
-    if (state.applied.has(name) && !isMarked(state, name)) return [];
-    const { type, toml } = readTypeSource(path, timetable);
-    return type ? toml : [];
+    const isApplied = state.applied.has(name) && !isMarked(state, name);
+    return isApplied ? [] : readTypeSource(path, timetable);
   });
 }
 
 function watchedFile(state: State, type: string, paths: readonly string[]): WatchedFile {
   const { directory } = state;
-  return { type, directory, moving: movingIn(state, directory), newTexts: newTexts(state, paths) };
+  // An invalid file counts, because it starts its schedules once it is fixed.
+  const mayBeRenamed = newFiles(state, paths).some(
+    (file) => file.type === undefined || (file.type.schedules ?? []).length > 0,
+  );
+  return { type, directory, moving: movingIn(state, directory), mayBeRenamed };
 }
 
 async function setGone(

@@ -190,8 +190,7 @@ function isTakenOver({ named }: TypeSchedulesDeps, file: WatchedFile, by: string
   // The node's directory may have had another path when it applied the file.
   const hasMoved = isWatched(stored.source) && stored.updatedBy === by;
   // Someone may apply the watched checkout by hand. After a rename there, the job would run twice.
-  const isRenamed = file.newTexts.includes(stored.toml);
-  return !hasMoved && !isRenamed;
+  return !hasMoved && !file.mayBeRenamed;
 }
 
 /** A user's pause gets no mark, so it outlasts the file's return. */

@@ -46,8 +46,8 @@ export interface TypeUpdate extends TypeCondition {
 export interface WatchedFile {
   readonly type: string;
   readonly directory: string;
-  /** The valid files that have just appeared in the directory. */
-  readonly newTexts: readonly string[];
+  /** A new file in the directory may have schedules, so it may be this one under another name. */
+  readonly mayBeRenamed: boolean;
   /** Schedules that another file is about to take, and that therefore go on. */
   readonly moving: readonly string[];
 }

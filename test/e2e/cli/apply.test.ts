@@ -247,9 +247,12 @@ test("the schedules of a file that leaves a watched directory pause until it ret
   write("watched/one.toml", `command = "true"\n${table}name = "kept"`);
   await eventually("both are applied", () => nodes[2].output().includes("schedule kept created"));
   await until("bill", "ACTIVE");
+  const byHand = await cli.blanket("apply", at("watched/bill.toml"), "--source", "by-hand");
+  expect(byHand.code).toBe(0);
 
   await nodes[2].kill("SIGKILL");
   rename("bill", "billing");
+  write("watched/billing.toml", `command = "echo edited"\n${table}`);
   rename("one", "two");
   nodes[2] = await nodes[2].restart();
   await until("billing", "ACTIVE");

@@ -9,7 +9,7 @@ import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 const plain = 'command = "true"\n';
 const table = (name: string, when = "@daily") =>
   `[[schedule]]\nname = "${name}"\nwhen = "${when}"\n`;
-const goneFile = { type: "job", directory: "/w", moving: [], newTexts: [] };
+const goneFile = { type: "job", directory: "/w", moving: [], mayBeRenamed: false };
 
 async function start(...names: string[]) {
   const cluster = await startVirtualCluster(Object.fromEntries(names.map((name) => [name, {}])));
@@ -275,11 +275,11 @@ test("a missing file pauses only its own source's schedules, and ends only that 
 test("a renamed file pauses its schedules, also if it was last applied by hand", async () => {
   const { at, apply } = await start("rabbit");
   const toml = plain + table("a");
-  const setGone = (newTexts: string[]) =>
-    at((control) => control.setFileGone({ ...goneFile, newTexts }, true, "n"));
+  const setGone = (mayBeRenamed: boolean) =>
+    at((control) => control.setFileGone({ ...goneFile, mayBeRenamed }, true, "n"));
   await apply(toml, { source: "repository" });
-  expect(await setGone([plain])).toEqual([]);
-  expect(await setGone([plain, toml])).toEqual(["a"]);
+  expect(await setGone(false)).toEqual([]);
+  expect(await setGone(true)).toEqual(["a"]);
 });
 
 test("only the servers of a missing file's paused schedules are stopped", async () => {
