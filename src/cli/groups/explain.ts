@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
+import { isAboutMember } from "../../client/follow/members.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import type { StepCondition } from "../../core/spec/dependency.ts";
@@ -24,12 +25,20 @@ import { renderMermaid, renderStepTree, stepNodes } from "./steps.ts";
 
 const labelColumnsMax = 40;
 
-/** The text that follows a group's fields in `show`. */
+/** The text that follows a group's fields in `show`. A run's plan may be only on its voters. */
 export async function describeGroup(
   client: Client,
   task: TaskView,
   screen: ListScreen,
 ): Promise<string> {
+  return groupText(client, task, screen).catch((error: unknown) => {
+    if (!isAboutMember(error)) throw error;
+    const list = `To list its members: blanket ps --group ${shortId(task.id)}`;
+    return `\nIts steps cannot be shown: ${harmless(error.message)}\n${list}\n`;
+  });
+}
+
+async function groupText(client: Client, task: TaskView, screen: ListScreen): Promise<string> {
   const isWorkflow = task.group?.kind === "workflow";
   const tree = isWorkflow ? renderStepTree(await client.steps(task.id), screen) : "";
   const tries = (await tryLines(client, task)).map((line) => `${line}\n`).join("");
