@@ -12,6 +12,7 @@ import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { readFilesToShow, type SubmittedFileDeps } from "../files/submitted-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
+import { outermostGroup } from "../replica/root-task.ts";
 import type { Row } from "../replica/rows/row.ts";
 import type { TaskPresenter } from "./task-view.ts";
 
@@ -36,7 +37,8 @@ export async function* exportTasks(
   filter: ExportFilter,
 ): AsyncGenerator<ExportedTask> {
   const { replica, ports } = deps;
-  const isSelected = (row: Row) => matchesFilter(outermost(replica, row), filter);
+  // A group is selected as a whole, so that its counts match its members after an import.
+  const isSelected = (row: Row) => matchesFilter(outermostGroup(replica, row), filter);
   const rows = taskStates
     .filter(isFinal)
     .flatMap((state) => replica.rows.bucket(state).filter(isSelected))
@@ -100,19 +102,6 @@ async function planOf(deps: ExportTasksDeps, record: TaskRecord): Promise<string
   const plan = new TextDecoder().decode(await readWholeBlob(deps.ports, file.sha256));
   const { length } = new TextEncoder().encode(JSON.stringify(plan));
   return length <= limits.exportedPlanBytesMax ? plan : undefined;
-}
-
-/** The filter selects a group as a whole, so that its counts match its members after an import. */
-function outermost({ rows }: Replica, row: Row): Row {
-  let found = row;
-  // Bounded, because imported records could form a cycle. Each workflow level can add an array.
-  for (let depth = 0; depth <= 2 * limits.workflowDepthMax; depth += 1) {
-    const id = found.details?.member?.group;
-    const group = id === undefined ? undefined : rows.get(id);
-    if (group === undefined) break;
-    found = group;
-  }
-  return found;
 }
 
 function matchesFilter(

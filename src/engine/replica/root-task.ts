@@ -1,9 +1,24 @@
 import { undefinedIf } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
 import { isUnattended } from "../../core/task/stay.ts";
 import type { Replica } from "./replica.ts";
+import type { Row } from "./rows/row.ts";
+
+/** The outermost group of a task that this node has, or else the task itself. */
+export function outermostGroup({ rows }: Replica, row: Row): Row {
+  let found = row;
+  // Bounded, because imported records could form a cycle. Each workflow level can add an array.
+  for (let depth = 0; depth <= 2 * limits.workflowDepthMax; depth += 1) {
+    const id = found.details?.member?.group;
+    const group = id === undefined ? undefined : rows.get(id);
+    if (group === undefined) break;
+    found = group;
+  }
+  return found;
+}
 
 /** The outermost unfinished group that the task belongs to, or else the task itself. */
 export function rootTask(replica: Pick<Replica, "live">, record: TaskRecord): TaskRecord {

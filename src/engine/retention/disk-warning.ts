@@ -9,6 +9,7 @@ import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
+import { outermostGroup } from "../replica/root-task.ts";
 import type { Row } from "../replica/rows/row.ts";
 import type { LocalResults } from "./local-results.ts";
 import { diskUsed } from "./results-quota.ts";
@@ -91,15 +92,11 @@ async function warningOf(deps: DiskWarningDeps): Promise<DiskWarning | undefined
 /** Members count for their group, because `rm` takes the group. */
 async function largestOf(deps: DiskWarningDeps, rows: readonly Row[]) {
   const { replica, localResults, options } = deps;
-  function outermost(id: TaskId): TaskId {
-    const group = replica.rows.get(id)?.details?.member?.group;
-    return group === undefined ? id : outermost(group);
-  }
   const sizes = new Map<TaskId, number>();
   for (const row of rows) {
-    const id = outermost(row.id);
-    // The command would cancel a group that still runs.
-    if (!replica.rows.get(id)?.finishedAt) continue;
+    const { id, finishedAt, details } = outermostGroup(replica, row);
+    // The command would cancel a group that still runs. A member's group may be missing here.
+    if (finishedAt === 0 || details?.member) continue;
     sizes.set(id, (sizes.get(id) ?? 0) + (await localResults.bytesOf(row.id)));
   }
   const largestFirst = [...sizes].toSorted(([, a], [, b]) => b - a);
