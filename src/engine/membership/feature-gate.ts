@@ -43,6 +43,11 @@ export function assertMemberSupports(
   if (member !== undefined) assertAllSupport([member], required);
 }
 
+/** By what the node last announced, even if it is away. */
+export function memberHas(members: Members, node: NodeId, feature: string): boolean {
+  return members.find(node)?.member.features?.includes(feature) === true;
+}
+
 export function featuresSomeNodeLacks(
   deps: FeatureGateDeps,
   required: Requirements,

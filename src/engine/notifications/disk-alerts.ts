@@ -6,6 +6,7 @@ import { diskMessage } from "../../core/notify/message.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import { errorMessage } from "../base/session.ts";
 import { type ChannelNodesDeps, defaultChannels, senders } from "../membership/channel-nodes.ts";
+import { memberHas } from "../membership/feature-gate.ts";
 import { type SendDeps, sendMessage } from "./send.ts";
 
 type DiskAlertsDeps = SendDeps & ChannelNodesDeps;
@@ -90,7 +91,7 @@ function problemOf({ members, options, ports }: DiskAlertsDeps, node: NodeId) {
 /** The node itself if it can, so that the sender does not change when other nodes come and go. */
 function senderFor(deps: DiskAlertsDeps, node: NodeId, channel: string): NodeId | undefined {
   const able = senders(deps, channel).filter((sender) =>
-    deps.members.find(sender)?.member.features?.includes(diskAlertsFeature),
+    memberHas(deps.members, sender, diskAlertsFeature),
   );
   return able.includes(node) ? node : able[0];
 }

@@ -1,8 +1,9 @@
-import { sizesFeature, supports } from "../../core/features.ts";
+import { sizesFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { SizesView } from "../../core/task/sizes.ts";
 import { chunksOf } from "../base/chunks.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { memberHas } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
@@ -47,8 +48,7 @@ async function sizesOn(
 ): Promise<readonly number[] | undefined> {
   const { options, members } = deps;
   if (node === options.nodeId) return localSizes(deps, all);
-  const { features } = members.find(node)?.member ?? {};
-  if (!members.isAlive(node) || !supports({ requires: [sizesFeature] }, features)) return undefined;
+  if (!members.isAlive(node) || !memberHas(members, node, sizesFeature)) return undefined;
   const sizes: number[] = [];
   for (const ids of chunksOf(all, tasksPerRequest)) {
     const response = await members.rpc.call(node, { kind: "sizes", ids }, timeoutMs);

@@ -1,7 +1,7 @@
 // Finds the successful members of a step whose files in their `cwd` have changed since they ran.
 
 import { runsAs } from "../../../core/access/person.ts";
-import { sameDirectoryFeature, supports } from "../../../core/features.ts";
+import { sameDirectoryFeature } from "../../../core/features.ts";
 import { type Observed, staleFiles } from "../../../core/group/named-files.ts";
 import type { SourcesQuery } from "../../../core/group/source-files.ts";
 import type { InputChange } from "../../../core/group/view.ts";
@@ -14,6 +14,7 @@ import { decodeCodes, itemCodes } from "../../../core/spec/pack.ts";
 import type { TaskSpec } from "../../../core/spec/spec.ts";
 import { outcomeCause } from "../../../core/task/cause-of.ts";
 import { finalOutcome } from "../../../core/task/late-outcome.ts";
+import { memberHas } from "../../membership/feature-gate.ts";
 import type { Row } from "../../replica/rows/row.ts";
 import { lagging } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
@@ -124,8 +125,7 @@ function createDirectoryReader({ ports, options, members }: InputsDeps) {
 
   async function read(node: NodeId, directory: string, request: NodeRequest, readHere: ReadHere) {
     if (node === options.nodeId) return readHere();
-    const { features } = members.find(node)?.member ?? {};
-    const canAnswer = supports({ requires: [sameDirectoryFeature] }, features);
+    const canAnswer = memberHas(members, node, sameDirectoryFeature);
     if (canAnswer && members.isAlive(node) && !silent.has(node)) {
       const response = await members.rpc.call(node, request, answerMsMax);
       if (response?.kind === request.kind) return response;
