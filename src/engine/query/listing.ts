@@ -40,9 +40,11 @@ export function createListing(deps: ListingDeps): Listing {
   return {
     page: (filter, page) => pageOf(deps, filter, page),
     async count(filter) {
-      return filter.search === undefined
-        ? countRows(deps, filter)
-        : (await idsOf(deps, filter)).length;
+      if (filter.search === undefined) return countRows(deps, filter);
+      let count = 0;
+      for await (const { length } of searchChunks(deps, filter, { newestFirst: true }))
+        count += length;
+      return count;
     },
     ids: (filter) => idsOf(deps, filter),
     successes: (schedule, filter) =>

@@ -34,6 +34,8 @@ export interface LocalResults {
   version(): number;
   /** In the order of their ends. */
   list(): Promise<readonly Row[]>;
+  /** Tests whether a task is in `list`, without the cost of sorting that. */
+  listedTest(): Promise<(id: TaskId) => boolean>;
   bytesOf(id: TaskId): Promise<number>;
   /** Calls `change` under the task's deletion lock, unless it is gone or runs again. */
   alter<T>(row: Row, change: () => Promise<T>): Promise<T | undefined>;
@@ -44,7 +46,7 @@ export interface LocalResults {
 
 export function createLocalResults(deps: LocalResultsDeps, note: NoteDeletion): LocalResults {
   const { ports, session, replica, collector } = deps;
-  const { files, log } = ports;
+  const { files } = ports;
   /** Every task with files here. A size is undefined until it is measured. */
   let sizes = new Map<TaskId, number | undefined>();
   let version = 0;
@@ -55,6 +57,14 @@ export function createLocalResults(deps: LocalResultsDeps, note: NoteDeletion): 
   function changed(id: TaskId): void {
     version += 1;
     if (sizes.has(id)) sizes.set(id, undefined);
+  }
+
+  async function refresh(): Promise<void> {
+    if (listedVersion === version) return;
+    const startedIn = version;
+    sizes = new Map((await files.ids()).map((id) => [id, sizes.get(id)]));
+    for (const id of stuck) if (!sizes.has(id)) stuck.delete(id);
+    listedVersion = startedIn;
   }
 
   async function bytesOf(id: TaskId): Promise<number> {
@@ -80,34 +90,46 @@ export function createLocalResults(deps: LocalResultsDeps, note: NoteDeletion): 
       session.phase === "storeless" || (session.phase === "ready" && session.isRecovered),
     version: () => version,
     async list() {
-      if (listedVersion !== version) {
-        const startedIn = version;
-        sizes = new Map((await files.ids()).map((id) => [id, sizes.get(id)]));
-        for (const id of stuck) if (!sizes.has(id)) stuck.delete(id);
-        listedVersion = startedIn;
-      }
+      await refresh();
       const rows = [...sizes.keys()].flatMap((id) => endedRow(deps, id) ?? []);
       return rows.toSorted((a, b) => a.finishedAt - b.finishedAt);
     },
+    async listedTest() {
+      await refresh();
+      return (id) => sizes.has(id) && endedRow(deps, id) !== undefined;
+    },
     bytesOf,
     alter,
-    async remove(row, why) {
-      const { id, type, createdAt } = row;
-      if (stuck.has(id)) return 0;
-      const bytes = await bytesOf(id);
-      const outcome = await alter(row, () => removeFiles(deps, id));
-      if (outcome === undefined) return 0;
-      // A failed deletion may have taken some of the files.
-      note({ id, createdAt }, { what: "files", why });
-      if (outcome === "left") {
-        stuck.add(id);
-        return 0;
-      }
-      log.info("deleted the files of an ended task to free space", { task: id, type, bytes, why });
-      return bytes;
-    },
+    remove: (row, why) => remove(deps, { bytesOf, alter, note }, stuck, row, why),
     note,
   };
+}
+
+async function remove(
+  deps: LocalResultsDeps,
+  { bytesOf, alter, note }: Pick<LocalResults, "bytesOf" | "alter" | "note">,
+  stuck: Set<TaskId>,
+  row: Row,
+  why: Deletion["why"],
+): Promise<number> {
+  const { id, type, createdAt } = row;
+  if (stuck.has(id)) return 0;
+  const bytes = await bytesOf(id);
+  const outcome = await alter(row, () => removeFiles(deps, id));
+  if (outcome === undefined) return 0;
+  // A failed deletion may have taken some of the files.
+  note({ id, createdAt }, { what: "files", why });
+  if (outcome === "left") {
+    stuck.add(id);
+    return 0;
+  }
+  deps.ports.log.info("deleted the files of an ended task to free space", {
+    task: id,
+    type,
+    bytes,
+    why,
+  });
+  return bytes;
 }
 
 /** An attempt that was given up counts as ended, but may still be running here. */

@@ -67,9 +67,9 @@ export async function localSizes(
     row,
     ...[...rows.membersOf(row.id)].flatMap(withMembers),
   ];
-  const ended = new Set((await localResults.list()).map(({ id }) => id));
+  const hasResults = await localResults.listedTest();
   async function directoryBytes({ id, finishedAt }: Row): Promise<number> {
-    if (ended.has(id)) return localResults.bytesOf(id);
+    if (hasResults(id)) return localResults.bytesOf(id);
     return finishedAt === 0 ? files.usedBytes(id, true) : 0;
   }
   const sizes: number[] = [];
