@@ -56,14 +56,15 @@ function endOf(deps: KeptViewDeps, row: Row): End | undefined {
 
 function ownEnd(deps: KeptViewDeps, { id, leavesAt, details }: Row): End {
   const at = isNever(leavesAt) ? Infinity : leavesAt;
+  const byPeriod: End = { rule: at < Infinity ? "period" : "removal", at };
   const name = details?.schedule?.name;
-  const definition = name === undefined ? name : deps.named.get("schedule", name)?.definition;
-  if (name !== undefined && definition === undefined && lastingRunsOf(deps, name).has(id))
-    return { rule: "removal", at: Infinity };
-  const isLimited = definition !== undefined && (at < Infinity || isLimitChosen(definition));
-  if (name === undefined || !isLimited) return { rule: at < Infinity ? "period" : "removal", at };
-  const isLasting = lastingRunsOf(deps, name).has(id);
-  return isLasting ? { rule: "last-runs", at: Infinity } : { rule: "run-limit", at };
+  if (name === undefined) return byPeriod;
+  const definition = deps.named.get("schedule", name)?.definition;
+  if (definition && at === Infinity && !isLimitChosen(definition)) return byPeriod;
+  // No later run replaces the lasting one of a removed schedule.
+  if (lastingRunsOf(deps, name).has(id))
+    return { rule: definition ? "last-runs" : "removal", at: Infinity };
+  return definition ? { rule: "run-limit", at } : byPeriod;
 }
 
 function lastingRunsOf(deps: KeptViewDeps, name: string): ReadonlySet<TaskId> {
