@@ -135,16 +135,16 @@ async function select(
 /** Leaves any other error to the command, which reports it for each of its words. */
 async function newestIfShared(client: Client, word: string): Promise<string> {
   if (word === "" || (word.length >= shortIdDigits && looksLikeId(word))) return word;
-  return client.task(word).then(
-    () => word,
-    (error: unknown) => (hasCode(error, "ID_AMBIGUOUS") ? chosenOfName(error, "read") : word),
-  );
+  return idOfName(client, word, "read").catch(() => word);
 }
 
 /** Resolves a name at once, because another task may take the same name while the command runs. */
 export async function resolveId(client: Client, word: string, use?: Use): Promise<string> {
   if (word === "last") return lastId(client, use);
-  if (word === "" || looksLikeId(word)) return word;
+  return word === "" || looksLikeId(word) ? word : idOfName(client, word, use);
+}
+
+function idOfName(client: Client, word: string, use?: Use): Promise<string> {
   return client.task(word).then(
     ({ id }) => id,
     (error: unknown) => chosenOfName(error, use),

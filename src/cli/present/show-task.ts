@@ -113,8 +113,8 @@ function detailRows(
 function logRows({ id }: TaskView, losses: readonly LogLoss[]): readonly Row[] {
   const isGone = losses.some(({ cause, stream }) => cause === "deleted" && stream === undefined);
   // A deletion by a node has its own row.
-  const texts = losses.filter(({ detail }) => detail === undefined).map(logLossText);
-  const lines = [...(isGone ? [] : [`blanket logs ${shortId(id)}`]), ...texts];
+  const lossLines = losses.filter(({ detail }) => detail === undefined).map(logLossText);
+  const lines = isGone ? lossLines : [`blanket logs ${shortId(id)}`, ...lossLines];
   return lines.map((line) => ["log", line]);
 }
 
