@@ -182,8 +182,9 @@ function onlyUploadsOf(record: TaskRecord | undefined): ReadonlySet<string> {
 }
 
 /**
- * Oldest first. Of each schedule, this node keeps its newest run and its newest success. So does
- * every run for which someone has chosen a period, a number of runs, or the archive.
+ * Deletes the files of schedules' runs, oldest first. It spares each schedule's newest run and
+ * newest success on this node. It also spares a run if someone has set its retention, `keep_runs`
+ * or the archive.
  */
 export function filesOfOlderRuns(deps: ExpendableDeps): Freeing {
   const { replica, localResults } = deps;
