@@ -142,18 +142,24 @@ function countFree(slots: Slots, occupants: readonly Occupant[]): number {
   return Math.max(0, free);
 }
 
-/** Spares one candidate after another, as long as the end of the rest `isEnough`. */
+/** Some attempts, and their node without them. */
+export interface Clearance {
+  readonly ending: readonly Occupant[];
+  readonly rest: Host;
+}
+
+/** Puts one candidate after another back on the `emptied` node, as long as the rest `isEnough`. */
 export function fewestToEnd(
-  host: Host,
+  emptied: Host,
   candidates: readonly Occupant[],
   isEnough: (rest: Host) => boolean,
-): readonly Occupant[] {
+): Clearance {
   const ending: Occupant[] = [];
-  let rest = without(host, candidates);
+  let rest = emptied;
   for (const candidate of candidates) {
-    const spared = hostWith(host, [...rest.occupants, candidate]);
+    const spared = hostWith(emptied, [...rest.occupants, candidate]);
     if (isEnough(spared)) rest = spared;
     else ending.push(candidate);
   }
-  return ending;
+  return { ending, rest };
 }

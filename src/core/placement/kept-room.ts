@@ -13,6 +13,7 @@ import {
   fits,
   freeSlotsFor,
   type Host,
+  hostWith,
   type Occupant,
   type TimeLimit,
   without,
@@ -58,8 +59,23 @@ export function competesFor({ scarce }: KeptRoom, { needs }: Claimant): boolean 
   return scarce.some((name) => amountOf(needs.resources, name) > 0);
 }
 
+/** Orders nodes by when they are likely to have room, and drops those that never will. */
+export function soonestFirst<Site extends { readonly host: Host }>(
+  sites: readonly Site[],
+  task: Claimant,
+  now: number,
+): readonly Site[] {
+  // A task that lines up has only one node, and the estimate is costly.
+  if (sites.length === 1) return sites.filter(({ host }) => fits(hostWith(host, []), task.needs));
+  return sites
+    .map((site) => ({ site, at: likelyRoomAt(site.host, task, now) }))
+    .filter(({ at }) => at !== undefined)
+    .toSorted((a, b) => compareData(a.at, b.at) || compareData(a.site.host.id, b.site.host.id))
+    .map(({ site }) => site);
+}
+
 /** When the node is likely to have room. Undefined if it never will. */
-export function likelyRoomAt(host: Host, task: Claimant, now: number): number | undefined {
+function likelyRoomAt(host: Host, task: Claimant, now: number): number | undefined {
   return roomAt(host, task, (each) => likelyEndOf(each, now));
 }
 
@@ -128,7 +144,8 @@ export function outlookOf(node: Host, kept: KeptRoom, now: number): Outlook | un
   const rest = without(host, victims);
   const ending = firstToEnd(rest, task, (each) => deadlineFor(kept, each, now));
   if (ending === undefined) return undefined;
-  const blockers = fewestToEnd(rest, ending, (left) => fits(left, task.needs));
+  const emptied = without(rest, ending);
+  const blockers = fewestToEnd(emptied, ending, (left) => fits(left, task.needs)).ending;
   const ends = blockers.map((each) => deadlineFor(kept, each) + longestStopMs(each.limit.graceMs));
   const stopMs = Math.max(0, ...victims.map(({ limit }) => longestStopMs(limit.graceMs)));
   const isOverdue = ends.some((end) => end < now);
@@ -155,9 +172,14 @@ function roomAt(host: Host, task: Claimant, endOf: EndOf): number | undefined {
 
 /** The attempts that end until the task fits. Undefined if it would not fit even without any. */
 function firstToEnd(host: Host, { needs }: Claimant, endOf: EndOf): Occupant[] | undefined {
-  const byEnd = host.occupants.toSorted((a, b) => compareData(endOf(a), endOf(b)));
-  const isEnough = (count: number): boolean => fits(without(host, byEnd.slice(0, count)), needs);
-  const count = firstPassing(0, byEnd.length + 1, isEnough);
+  if (fits(host, needs)) return [];
+  const byEnd = host.occupants
+    .map((occupant) => ({ occupant, end: endOf(occupant) }))
+    .toSorted((a, b) => compareData(a.end, b.end))
+    .map(({ occupant }) => occupant);
+  const isEnough = (count: number): boolean => fits(hostWith(host, byEnd.slice(count)), needs);
+  // The first end is often enough, and each try adds up all the other attempts.
+  const count = byEnd.length > 0 && isEnough(1) ? 1 : firstPassing(2, byEnd.length + 1, isEnough);
   return count > byEnd.length ? undefined : byEnd.slice(0, count);
 }
 

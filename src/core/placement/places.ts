@@ -5,7 +5,7 @@ import { isAvailable } from "../resources/gpus.ts";
 import { costOfGpus, gpusFreeIn, placeOnGpus } from "../resources/room.ts";
 import type { Needs } from "../spec/needs.ts";
 import { needsGpus } from "./eligible.ts";
-import { beforeStops, fits, type Host, type Occupant, without } from "./host.ts";
+import { beforeStops, type Clearance, fits, type Host, type Occupant } from "./host.ts";
 import { type Claimant, victimChoices } from "./preemption.ts";
 
 export interface Place {
@@ -24,7 +24,8 @@ type IsAllowed = (rest: Host) => boolean;
 
 /** The place on one node for which nothing more has to stop. */
 export function freePlaceOn(host: Host, task: Claimant, isAllowed: IsAllowed): Place | undefined {
-  return fits(host, task.needs) && isAllowed(host) ? placeWithout(host, [], task) : undefined;
+  if (!fits(host, task.needs) || !isAllowed(host)) return undefined;
+  return placeWithout(host, { ending: [], rest: host }, task);
 }
 
 /** The best place on a node that has no free one. */
@@ -33,8 +34,11 @@ export function takenPlaceOn(host: Host, task: Claimant, isAllowed: IsAllowed): 
   return leastBy(places, (a, b) => compareDelay(a, b) || compareCardAndLoss(a, b));
 }
 
-function placeWithout(host: Host, victims: readonly Occupant[], { needs }: Claimant): Place {
-  const rest = without(host, victims);
+function placeWithout(
+  host: Host,
+  { ending: victims, rest }: Clearance,
+  { needs }: Claimant,
+): Place {
   const isReady =
     victims.length === 0 && (!host.stopping?.length || fits(beforeStops(host), needs));
   const cardCost = costOfGpus(needs, rest.room);

@@ -23,7 +23,7 @@ import {
   isKeptFrom,
   keepRoom,
   type KeptRoom,
-  likelyRoomAt,
+  soonestFirst,
   untilLast,
 } from "./kept-room.ts";
 import {
@@ -371,14 +371,6 @@ function sitesToKeep(task: Candidate, open: readonly Site[]): readonly Site[] {
     if (task.skips?.(id, "start")) return false;
     return ahead > 0 ? ahead < lineLengthMax : !rivals.some(({ nodes }) => nodes.has(id));
   });
-}
-
-function soonestFirst(sites: readonly Site[], task: Candidate, now: number): readonly Site[] {
-  return sites
-    .map((site) => ({ site, at: likelyRoomAt(site.host, task, now) }))
-    .filter(({ at }) => at !== undefined)
-    .toSorted((a, b) => compareData(a.at, b.at) || compareData(a.site.host.id, b.site.host.id))
-    .map(({ site }) => site);
 }
 
 function standingChoice({ kept, now }: PlanInput, task: Candidate, { host }: Site) {

@@ -2,7 +2,7 @@
 import { compareData } from "../compare.ts";
 import { costOfGpus } from "../resources/room.ts";
 import { needsKey } from "../spec/needs.ts";
-import { fewestToEnd, fits, type Host, type Occupant, without } from "./host.ts";
+import { type Clearance, fewestToEnd, fits, type Host, type Occupant, without } from "./host.ts";
 import type { WaitingTask } from "./ready-queue.ts";
 
 export type Claimant = Pick<WaitingTask, "needs" | "priority" | "gang"> & {
@@ -54,7 +54,7 @@ export function victimChoices(
   host: Host,
   task: Claimant,
   isAllowed: (rest: Host) => boolean,
-): readonly (readonly Occupant[])[] {
+): readonly Clearance[] {
   const { needs } = task;
   const hasPlace = (rest: Host): boolean => fits(rest, needs) && isAllowed(rest);
   const stoppable = host.occupants.filter((each) => mayPreempt(task, each));
@@ -65,9 +65,9 @@ export function victimChoices(
     (a, b) =>
       b.priority - a.priority || compareData(a.startedAt, b.startedAt) || compareData(a.id, b.id),
   );
-  const any = fewestToEnd(host, candidates, hasPlace);
+  const any = fewestToEnd(emptied, candidates, hasPlace);
   const costMin = costOfGpus(needs, emptied.room);
   const hasBestCard = (rest: Host): boolean => costOfGpus(needs, rest.room) <= costMin;
-  if (hasBestCard(without(host, any))) return [any];
-  return [any, fewestToEnd(host, candidates, (rest) => hasPlace(rest) && hasBestCard(rest))];
+  if (hasBestCard(any.rest)) return [any];
+  return [any, fewestToEnd(emptied, candidates, (rest) => hasPlace(rest) && hasBestCard(rest))];
 }

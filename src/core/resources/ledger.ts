@@ -121,12 +121,14 @@ function idsOf({ gpus }: Room): readonly string[] {
 function gpusLeft({ cards }: GpuCards, taken: Iterable<Reservation>): GpusFree {
   const left = cards.map(() => wholeGpu);
   const unlisted: string[] = [];
-  for (const { amounts, gpus: own = [] } of taken) {
+  for (const { amounts, gpus: own } of taken) {
+    if (own === undefined) continue;
     for (const gpu of own) {
       let isListed = false;
-      for (const [index, { id, parent }] of cards.entries()) {
+      for (let index = 0; index < cards.length; index += 1) {
+        const card = cards[index];
         // An adopted attempt may have the whole card, and use any of its MIG instances.
-        if (id !== gpu && parent !== gpu) continue;
+        if (card?.id !== gpu && card?.parent !== gpu) continue;
         left[index] = Math.max((left[index] ?? 0) - gpuShareOf(amounts), 0);
         isListed = true;
       }

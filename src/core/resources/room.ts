@@ -217,7 +217,9 @@ export function mayFitOnCards(demand: Demand, room: Room): boolean {
 export function gpusFreeIn({ capacity, used, gpusFree }: Room): GpusFree {
   if (gpusFree !== undefined) return gpusFree;
   const idle = amountOf(capacity, "gpus") - amountOf(used, "gpus");
-  return Array.from({ length: idle }, () => wholeGpu);
+  const free: number[] = [];
+  while (free.length < idle) free.push(wholeGpu);
+  return free;
 }
 
 export function totalOf(capacity: Resources, name: string): number {
