@@ -97,12 +97,16 @@ export interface Plan {
   readonly starts: readonly Start[];
   /** The choice that each keeping node announces. */
   readonly keeps: ReadonlyMap<NodeId, Keep>;
+  /** All the room that each node keeps, in the order of its line. */
+  readonly lines: ReadonlyMap<NodeId, readonly Keep[]>;
+  /** The tasks that it looked at, in order. */
+  readonly reached: readonly Candidate[];
 }
 
 /** The keeping node is chosen again when the task's wait has doubled, but not sooner than this. */
 const choiceMsMin = 60_000;
 /** A few tasks line up for kept room, because they may need different amounts. */
-const lineLengthMax = 4;
+export const lineLengthMax = 4;
 
 /**
  * A plan ends after one wave of starts, and the next follows as the nodes act on it. The search for
@@ -110,7 +114,7 @@ const lineLengthMax = 4;
  */
 const wave = { size: 96, withVictims: 8 };
 
-interface Candidate extends WaitingTask, Terms {
+export interface Candidate extends WaitingTask, Terms {
   readonly entry: WaitingTask;
   /** Tasks of one kind have the same place on a node. */
   readonly kind: number;
@@ -158,9 +162,11 @@ export function planPlacements(input: PlanInput): Plan {
   const line = input.queues
     .flatMap((queue) => (queue[0] ? { queue, index: 0, entry: queue[0] } : []))
     .toSorted((a, b) => compareInLine(input, a.entry, b.entry));
+  const reached: Candidate[] = [];
   for (let first = line.shift(); first !== undefined; first = line.shift()) {
     if ((draft.waves.get(waveOf(first.entry)) ?? 0) >= wave.size) continue;
     const task = candidateOf(draft, first.entry);
+    reached.push(task);
     // The rest of its queue has the same needs, and would find no place either.
     if (!planTask(draft, task) && task.skips === undefined) continue;
     const [queue, index] = [first.queue, first.index + 1];
@@ -169,7 +175,8 @@ export function planPlacements(input: PlanInput): Plan {
     const isAheadOf = (at: number) => compareInLine(input, entry, line[at]?.entry ?? entry) < 0;
     line.splice(firstPassing(0, line.length, isAheadOf), 0, { queue, index, entry });
   }
-  return { starts: draft.starts, keeps: draft.keeps };
+  const lines = new Map([...sites].map(([id, { keeps }]) => [id, keeps.map(({ keep }) => keep)]));
+  return { starts: draft.starts, keeps: draft.keeps, lines, reached };
 }
 
 /** A backlog of short CPU tasks may fill every wave, and must not hide a GPU task. */

@@ -105,6 +105,11 @@ export function fitOf(demand: Demand, room: Room | undefined): Fit {
   return fit;
 }
 
+/** Whether this resource alone keeps the task from starting now. */
+export function lacks(name: string, demand: Demand, room: Room): boolean {
+  return fitOfOne(name, demand, room) !== "now";
+}
+
 function fitOfOne(name: string, demand: Demand, room: Room): Fit {
   if (!isReserved(name)) return "now";
   const { capacity, used, held } = room;

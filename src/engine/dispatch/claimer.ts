@@ -121,7 +121,7 @@ function onClaimFailed(state: State, { task, worker }: AttemptPlan, result: Chan
   if (result.kind === "decided") picker.reconsider(task.id);
   else if (result.kind === "undecided") picker.postpone(task.id, nextBackoffMs(state, task.id));
   else if (result.kind !== "collected") picker.postpone(task.id);
-  picker.pick();
+  picker.refill();
 }
 
 function nextBackoffMs({ undecided }: State, id: TaskId): number {

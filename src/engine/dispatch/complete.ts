@@ -273,7 +273,7 @@ function conclude(deps: CompleterDeps, task: LiveTask, attempt: number, command:
   const stored = decideEnd(deps, task, attempt, command);
   // Free the worker now, so that its next claim is written in the same batch as this outcome.
   deps.runs.finish(id, attempt);
-  deps.picker.pick();
+  deps.picker.refill();
   stored.then(
     (result) => {
       if (result === undefined) return;

@@ -85,7 +85,7 @@ async function claim(
   timers.get(worker.id)?.clear();
   if (last === undefined) {
     setAsking(deps, worker, true);
-    deps.picker.pick();
+    deps.picker.refill();
   } else {
     last.heartbeat();
     resolve(last);

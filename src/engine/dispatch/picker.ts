@@ -39,8 +39,10 @@ interface PickerDeps extends PlannerDeps, WaitingDeps {
 
 /** Matches claimable tasks with free workers. */
 export interface Picker extends Omit<WaitingTasks, "queues" | "takeOut" | "dropBlocked"> {
-  /** Gives each free worker the first waiting task that it may take. */
+  /** Gives each free worker the first waiting task that it may take. Looks at all tasks anew. */
   pick(): void;
+  /** A cheaper `pick`, for when nothing has changed but that a worker is free. */
+  refill(): void;
   /** A free worker for a new task, unless a waiting task needs it, or another node is better. */
   freeWorkerFor(needs: Needs, spec?: TaskSpec): Worker | undefined;
   readonly nodeForInputs: Planner["nodeForInputs"];
@@ -70,6 +72,10 @@ interface State {
   readonly waiting: WaitingTasks;
   readonly planner: Planner;
   readonly claimOrder: ClaimOrder;
+  /** The tasks with resources that have joined a queue since the last pick. */
+  arrivals: WaitingTask[];
+  /** Set while new tasks with resources are collected for one plan. */
+  cancelBatch?: (() => void) | undefined;
   cancelReview?: (() => void) | undefined;
   cancelTurn?: (() => void) | undefined;
 }
@@ -79,11 +85,15 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
   const waiting = createWaitingTasks(deps, {
     ...callbacks,
     queued: (task) => onQueued(state, task),
-    withdrawn: claimOrder.forget,
+    withdrawn(id) {
+      claimOrder.forget(id);
+      const resources = waiting.entryOf(id)?.needs.resources;
+      if (resources) planner.setAside.wake(Object.keys(resources));
+    },
   });
   const { queues } = waiting;
   const planner = createPlanner(deps, queues, (needs) => runsHere(state, needs));
-  const state: State = { deps, callbacks, waiting, planner, claimOrder };
+  const state: State = { deps, callbacks, waiting, planner, claimOrder, arrivals: [] };
   return {
     ...waiting,
     withdraw(id) {
@@ -91,7 +101,8 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
       // Not at once, because the caller is mid-change.
       if (planner.dependsOn(id)) pickAfter(state, 0);
     },
-    pick: () => pick(state),
+    pick: () => pickAnew(state),
+    refill: () => pick(state),
     freeWorkerFor: (needs, spec) => freeWorkerFor(state, needs, spec),
     nodeForInputs(needs, named) {
       refresh(state);
@@ -106,7 +117,7 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
       if (queues.size() === 0) return [];
       return planner.ownStarts().filter(({ task }) => !awaitsReading(deps, task.needs));
     },
-    awaitsOwnGpus: () => awaitsOwnGpus(state),
+    awaitsOwnGpus: () => awaitsOwnGpus(state, () => true),
     mayUseOwnGpus: (needs) => mayClaim(deps) && mayUseOwnGpus(state, needs),
     waiting: queues.size,
     queues: queues.summaries,
@@ -118,7 +129,9 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
       deps.claimAhead.reset();
       state.cancelReview?.();
       state.cancelTurn?.();
-      state.cancelReview = state.cancelTurn = undefined;
+      state.cancelBatch?.();
+      state.cancelReview = state.cancelTurn = state.cancelBatch = undefined;
+      state.arrivals = [];
     },
   };
 }
@@ -129,11 +142,22 @@ function onQueued(state: State, task: WaitingTask): void {
   const front = state.waiting.queues.queueOf(task)?.front ?? [];
   // No plan reaches that far.
   if (comparePick(task, front[scanDepthMax] ?? task) > 0) return;
+  state.arrivals.push(task);
+  if (state.cancelBatch !== undefined) return;
   pick(state);
-  // The last slot may have to be kept for it, and plain tasks take slots without a plan.
-  const { workers } = state.deps;
-  const mayKeepSlot = workers.free() > 0 && workers.ledger.room().held === undefined;
-  if (front[0] === task && mayKeepSlot && mayClaim(state.deps)) state.planner.ownStarts();
+  if (state.waiting.entryOf(task.id) !== undefined) beginBatch(state);
+}
+
+/** Once a task has to wait, those that come at the same moment share one plan. */
+function beginBatch(state: State): void {
+  state.cancelBatch ??= state.deps.ports.clock.after(0, () => {
+    state.cancelBatch = undefined;
+    if (state.arrivals.length > 0) pick(state);
+  });
+}
+
+function isFirstInQueue({ waiting }: State, task: WaitingTask): boolean {
+  return waiting.queues.queueOf(task)?.front[0] === task;
 }
 
 function mayClaim({ session, members }: PickerDeps): boolean {
@@ -145,13 +169,22 @@ function refresh({ deps, planner }: State): void {
   planner.invalidate();
 }
 
+function pickAnew(state: State): void {
+  state.planner.setAside.clear();
+  pick(state);
+}
+
 function pick(state: State): void {
   const { deps, claimOrder, planner } = state;
+  const arrivals = state.arrivals.splice(0);
   deps.claimAhead.assignSlots();
   if (!mayClaim(deps)) return planner.clear();
   claimOrder.reset();
   refresh(state);
-  if (deps.session.gpuUse && awaitsOwnGpus(state)) deps.session.gpuUse.watch();
+  const isNew = (head: WaitingTask): boolean => !planner.setAside.has(head);
+  if (deps.session.gpuUse && awaitsOwnGpus(state, isNew)) deps.session.gpuUse.watch();
+  // Such a task may change what is kept, and plain tasks take slots without a plan.
+  if (arrivals.some((task) => isFirstInQueue(state, task))) planner.ownStarts();
   while (pickOnce(state));
   pickAhead(state);
   const waits = [claimOrder.nextIn(), planner.nextIn(), deps.gpuCap.takeRetryMs()];
@@ -203,7 +236,7 @@ function reviewLater(state: State): void {
   state.cancelReview ??= deps.ports.clock.after(reviewMs, () => {
     state.cancelReview = undefined;
     if (mayClaim(deps)) waiting.dropBlocked();
-    pick(state);
+    pickAnew(state);
     if (mayClaim(deps) && waiting.queues.size() > 0) planner.ownStarts();
     planner.announce();
   });
@@ -230,6 +263,7 @@ function nextFor(state: State, group: SlotGroup): WaitingTask | undefined {
   const { deps, planner, claimOrder } = state;
   let choice: ReturnType<Planner["choiceIn"]> = [];
   function accepts(needs: Needs, head: WaitingTask, queue: Queue): boolean {
+    if (needsKeeper(group) && planner.setAside.has(head)) return false;
     if (!canStart(state, group, needs, head.priority)) return false;
     choice = needsKeeper(group) ? planner.choiceIn(queue) : "by-rank";
     return choice === "by-rank" || choice.length > 0;
@@ -273,11 +307,14 @@ function freeWorkerFor(state: State, needs: Needs, spec?: TaskSpec): Worker | un
   // Under the cap, a new task goes through the queue, where all nodes see its place.
   if (deps.gpuCap.applies(needs)) return undefined;
   if (!hasHome(deps.session.accountFacts, needs)) return undefined;
+  if (needs.resources !== undefined && state.cancelBatch !== undefined) return undefined;
+  if (state.arrivals.length > 0) pick(state);
   refresh(state);
   for (const group of deps.workers.groups()) {
     const [worker] = group.free;
     if (worker === undefined || !canStart(state, group, needs, -Infinity)) continue;
     if (!needsKeeper(group) || planner.takesNew(needs, spec)) return worker;
+    if (needs.resources !== undefined) beginBatch(state);
   }
   return undefined;
 }
@@ -305,16 +342,18 @@ function runsHere(state: State, needs: Needs): boolean {
   return hasSlotFor(state, needs);
 }
 
-function awaitsOwnGpus(state: State): boolean {
+function awaitsOwnGpus(state: State, counts: (head: WaitingTask) => boolean): boolean {
   const { gpuCap } = state.deps;
   const { queues } = state.waiting;
   if (!queues.hasSized() || !mayClaim(state.deps)) return false;
   // Not `admits`, which refuses every task for which no card is available.
   const isWithinCap = (task: WaitingTask): boolean => !gpuCap.isReached(task);
-  return [...queues.all()].some(
-    ({ needs, front }) =>
-      mayUseOwnGpus(state, needs) && front.slice(0, scanDepthMax).some(isWithinCap),
-  );
+  for (const { needs, front } of queues.all()) {
+    const [head] = front;
+    if (head === undefined || !counts(head) || !mayUseOwnGpus(state, needs)) continue;
+    if (front.slice(0, scanDepthMax).some(isWithinCap)) return true;
+  }
+  return false;
 }
 
 function mayUseOwnGpus(state: State, needs: Needs): boolean {

@@ -18,6 +18,9 @@ import {
   scanDepthMax,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
+import { createSetAside, type SetAside } from "../../core/placement/set-aside.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
+import { amountOf, type Resources } from "../../core/resources/resources.ts";
 import { holdFor, type Keeping } from "../../core/resources/room.ts";
 import type { Needs } from "../../core/spec/needs.ts";
 import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
@@ -47,6 +50,8 @@ export interface PlannerDeps extends HostsDeps, TermsDeps {
 export interface Planner {
   /** Call this whenever the tasks, the workers or the members may have changed. */
   invalidate(): void;
+  /** The tasks that plans and picks pass over. The planner itself notices starts and ends. */
+  readonly setAside: Pick<SetAside, "has" | "wake" | "clear">;
   /** This node's part of the plan. */
   ownStarts(): readonly Start[];
   /**
@@ -83,7 +88,10 @@ interface State {
   readonly isRush: (needs: Needs) => boolean;
   /** When each task was first planned (monotonic). */
   readonly seenAt: WeakMap<WaitingTask, number>;
-  plan: Plan;
+  readonly setAside: SetAside;
+  /** What this node's attempts had reserved at the last look. */
+  used: Resources;
+  plan: Pick<Plan, "starts" | "keeps">;
   /** Undefined while the plan is out of date. */
   own: readonly Start[] | undefined;
   /** The plan ruled out a node for some task, which may be for a limited time. */
@@ -92,7 +100,7 @@ interface State {
   slots: { readonly count: number; readonly version: number } | undefined;
 }
 
-const noPlan: Plan = { starts: [], keeps: new Map() };
+const noPlan: State["plan"] = { starts: [], keeps: new Map() };
 
 export function createPlanner(
   deps: PlannerDeps,
@@ -108,6 +116,8 @@ export function createPlanner(
     expectations,
     isRush: watchRush(ports.clock, deps.replica),
     seenAt: new WeakMap(),
+    setAside: createSetAside(),
+    used: {},
     plan: noPlan,
     own: undefined,
     hasSkips: false,
@@ -116,15 +126,23 @@ export function createPlanner(
   };
   function clear(): void {
     [state.plan, state.own, state.hasSkips] = [noPlan, undefined, false];
+    state.setAside.clear();
     expectations.clear();
     workers.ledger.hold({});
   }
+  deps.replica.onReplaced((record, before) => {
+    const { resources } = record.decided.spec;
+    if (resources && (isClaimed(record) || isClaimed(before)))
+      state.setAside.wake(Object.keys(resources));
+  });
   return {
     invalidate() {
       state.own = undefined;
       deps.gpuCap.update();
+      noteOwnUse(state);
       if (queues.size() === 0 && state.plan !== noPlan) clear();
     },
+    setAside: state.setAside,
     ownStarts: () => ownStarts(state),
     choiceIn: (queue) => choiceIn(state, queue),
     takesNew: (needs, spec) => takesNew(state, needs, spec),
@@ -154,12 +172,25 @@ export function createPlanner(
   };
 }
 
+function isClaimed(record: TaskRecord | undefined): boolean {
+  return record?.decided.value.phase === "CLAIMED";
+}
+
+/** The ledger knows of this node's starts and ends before the records do. */
+function noteOwnUse(state: State): void {
+  const before = state.used;
+  const { used } = state.deps.workers.ledger.room();
+  if (used === before) return;
+  state.used = used;
+  const names = Object.keys({ ...before, ...used });
+  state.setAside.wake(names.filter((name) => amountOf(used, name) !== amountOf(before, name)));
+}
+
 function ownStarts(state: State): readonly Start[] {
   if (state.own !== undefined) return state.own;
   const { options, workers } = state.deps;
   state.hasSkips = false;
-  const input = inputOf(state);
-  const plan = planPlacements(input);
+  const { input, plan } = state.setAside.plan(() => inputOf(state));
   state.expectations.note(plan, input.kept);
   const keep = plan.keeps.get(options.nodeId);
   workers.ledger.hold({
@@ -178,10 +209,12 @@ function inputOf(state: State): PlanInput & { readonly hosts: ReturnType<typeof 
   const kept = announcedKeeps(deps);
   // The last plan counts too, so that a task keeps its turn when its node changes.
   const keeps = [...kept.values(), ...state.plan.keeps.values()];
-  const queues = [...state.queues.all()].map(({ needs, front }) => {
-    const first = onePerGang(front.slice(0, scanDepthMax));
-    return gpuCap.applies(needs) ? first.filter(gpuCap.admits) : first;
-  });
+  const queues = [...state.queues.all()].map(({ needs, front }) =>
+    state.setAside.select(front[0], () => {
+      const first = onePerGang(front.slice(0, scanDepthMax));
+      return gpuCap.applies(needs) ? first.filter(gpuCap.admits) : first;
+    }),
+  );
   // The first claim of a gang raises its owner's share, which must not cost it the other nodes.
   const begun = queues
     .filter(([head]) => head?.gang !== undefined)
@@ -311,19 +344,24 @@ function takesNew(state: State, needs: Needs, spec: TaskSpec | undefined): boole
 
 /** The node on which a task would start if it came after all waiting ones. */
 function nodeForNew(state: State, needs: Needs, wishes: Omit<Terms, "limit">): NodeId | undefined {
-  const input = inputOf(state);
-  const last = { id: "" as TaskId, priority: -Infinity, createdAt: input.now, owner: "", needs };
-  const terms = { ...wishes, limit: noTimeLimit };
-  const { starts } = planPlacements({
-    ...input,
-    queues: [...input.queues, [last]],
-    termsOf: (task) => (task === last ? terms : input.termsOf(task)),
+  const createdAt = state.deps.members.time();
+  const last = { id: "" as TaskId, priority: -Infinity, createdAt, owner: "", needs };
+  // It has rules of its own, so it stands for no queue.
+  const terms = { ...wishes, limit: noTimeLimit, skips: () => false };
+  const { plan } = state.setAside.plan((): PlanInput => {
+    const input = inputOf(state);
+    return {
+      ...input,
+      queues: [...input.queues, [last]],
+      termsOf: (task) => (task === last ? terms : input.termsOf(task)),
+    };
   });
-  return starts.find(({ task, victims }) => task === last && victims.length === 0)?.node;
+  return plan.starts.find(({ task, victims }) => task === last && victims.length === 0)?.node;
 }
 
 function wouldStart(state: State, tasks: readonly WaitingTask[]): ReadonlySet<WaitingTask> {
   const { deps } = state;
+  state.setAside.clear();
   const input = inputOf(state);
   const terms = new Map<WaitingTask, Terms>();
   for (const task of tasks) {
