@@ -37,6 +37,8 @@ export interface Row {
   readonly value: number;
   readonly unit: "/s" | "ms" | "×" | "kB" | "MB" | "%" | "s" | "min" | "B" | "B/s" | "";
   readonly budget?: Budget;
+  /** The run fails if the budget is missed. For ratios of CPU time, which load hardly changes. */
+  readonly isRequired?: boolean;
   readonly note?: string;
 }
 

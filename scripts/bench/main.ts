@@ -29,6 +29,7 @@ import { latency } from "./latency.ts";
 import { overload } from "./load/overload.ts";
 import { memory } from "./memory.ts";
 import { maskedOutput, output } from "./output.ts";
+import { keptCard } from "./placement/kept-card.ts";
 import { planTime } from "./placement/plan-time.ts";
 import { trace } from "./placement/trace.ts";
 import { psStart } from "./ps-start.ts";
@@ -65,6 +66,7 @@ await runBench([
   hours,
   trace,
   planTime,
+  keptCard,
   schedules,
   overload,
   largeArray,

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
-import { BadInput, type BenchContext, type Figure } from "./figure.ts";
+import { BadInput, type BenchContext, type Figure, verdict } from "./figure.ts";
 import { describeMachine } from "./machine.ts";
 import { markdownTable, plainTable, type BenchRun, type Measured } from "./table.ts";
 
@@ -17,7 +17,11 @@ export async function runBench(figures: readonly Figure[]): Promise<void> {
       ? await measureAll(chosen(figures, flags.only), contextOf(flags))
       : readRun(flags.from);
   console.log(flags.markdown ? markdownTable(run) : plainTable(run));
-  if (run.figures.some(({ error }) => error !== undefined)) process.exitCode = 1;
+  if (run.figures.some(hasFailed)) process.exitCode = 1;
+}
+
+function hasFailed({ error, rows }: Measured): boolean {
+  return error !== undefined || rows.some((row) => row.isRequired && verdict(row) !== "met");
 }
 
 function readFlags() {
