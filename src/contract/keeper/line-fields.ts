@@ -76,7 +76,7 @@ export function endOf(fields: Fields, name: string): RunEnd {
     ...(end["usage"] === undefined ? {} : { usage: usageOf(objectOf(end["usage"], "usage")) }),
   };
   const stated = end["breach"] ?? olderCause({ ...given, state: "ERROR" });
-  const breach = taskCauses.find((known) => known === stated);
+  const breach = stated ? taskCauses.find((known) => known === stated) : undefined;
   return breach === undefined ? given : { ...given, breach };
 }
 

@@ -14,10 +14,14 @@ const ofEveryAttempt = "BLANKET_TASK_TOKEN";
  * Each line and each word of a value is judged by itself, so no result has a line break.
  */
 export function hiddenValues(...environments: readonly Environment[]): readonly string[] {
-  const found = environments
-    .flatMap((environment) => Object.entries(environment))
-    .filter(([name, value]) => value.length >= charactersMin && name !== ofEveryAttempt)
-    .flatMap(([name, value]) => candidates(name, value));
+  // This runs for every attempt, and `flatMap` is slow.
+  const found: string[] = [];
+  for (const environment of environments) {
+    for (const [name, value] of Object.entries(environment)) {
+      if (value.length < charactersMin || name === ofEveryAttempt) continue;
+      for (const candidate of candidates(name, value)) found.push(candidate);
+    }
+  }
   return [...new Set(found)].filter(isUnlikely);
 }
 

@@ -382,7 +382,8 @@ function remove(state: State, worker: Worker): void {
 
 function summaries(state: State): readonly WorkerGroup[] {
   return Array.from(state.groups.values(), (group) => {
-    const accepting = [...group.members].filter((worker) => acceptsTasks(state, worker)).length;
+    let accepting = 0;
+    for (const worker of group.members) if (acceptsTasks(state, worker)) accepting += 1;
     return summaryOf(state, group, accepting);
   });
 }
