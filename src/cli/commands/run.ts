@@ -69,7 +69,7 @@ export class Run extends Command {
     "blanket run -t node:otter --wait -- 'cd /srv && make'",
     "blanket run --name nightly --cwd /srv --timeout 3h --retries 2 -- make",
     "find . -name '*.jpg' | blanket run --each - --upload-items --get thumbs -- convert {} -resize 200 small.png",
-    "blanket run --each pairs.csv --dry-run -- cp {from} out/{to}",
+    "blanket run --each pairs.csv --dry-run -- cp {1} out/{2}",
     "blanket run --each jobs.txt --wait -- {}",
     "blanket run --after nightly -- ./deploy.sh",
   ];

@@ -34,14 +34,39 @@ function hasHeader([header = "", ...rows]: readonly string[]): boolean {
 }
 
 /**
- * The first heading, if the first row may be an item, which would never run. Only a `used` name
- * proves a header: `adam,fast` above `sgd,0.1` has the same shape as `optimizer,rate`.
+ * The heading that makes the first row look like an item, which would never run. The row is a
+ * header if a `used` name is in it, or if a cell is above numbers or files and none is a value.
  */
-export function doubtedHeading(
-  { headings }: ItemTable,
-  used: readonly string[],
-): Heading | undefined {
-  return headings.some(({ name }) => used.includes(name)) ? undefined : headings[0];
+export function doubtedHeading(table: ItemTable, used: readonly string[]): Heading | undefined {
+  const { headings } = table;
+  if (headings.some(({ name }) => used.includes(name))) return undefined;
+  const length = Math.min(table.count, linesComparedMax);
+  const rows = Array.from({ length }, (_unused, position) => table.at(position).variables);
+  const column = ({ name }: Heading) => rows.map((row) => row[name] ?? "");
+  const value = headings.find((heading) => isValue(heading.cell, column(heading)));
+  const hasTitle = headings.length > 1 && headings.some((one) => column(one).every(kindOf));
+  return value ?? (hasTitle ? undefined : headings[0]);
+}
+
+/** Words that stand in for a number or a file. */
+const valueWord = /^(?:none|null|na|nan|inf|auto|default|all|true|false|yes|no|on|off)$/i;
+
+function isValue(cell: string, below: readonly string[]): boolean {
+  const kind = kindOf(cell);
+  const isLike = (other: string) =>
+    kind
+      ? kind === kindOf(other)
+      : /\d/.test(cell) && withoutNumbers(cell) === withoutNumbers(other);
+  return valueWord.test(cell) || below.some(isLike);
+}
+
+function kindOf(cell: string): "number" | "file" | undefined {
+  if (/^-?[\d.]+(?:e-?\d+)?$/i.test(cell)) return "number";
+  return /^\S*\/\S+$|\.[a-z]\w{0,4}$/i.test(cell) ? "file" : undefined;
+}
+
+function withoutNumbers(cell: string): string {
+  return cell.replaceAll(/\d+/g, "0");
 }
 
 export function describeDoubt({ cell }: Heading, fileName: string): string {

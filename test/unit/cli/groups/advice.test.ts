@@ -72,13 +72,13 @@ test.each([
   ["a.jsonl", "[1]\n[2]\n", /^$/],
   ["a.csv", "a.jpg\nb.jpg\n", /"a.jpg" may be an item/],
   ["a.csv", "a.jpg\n", /may be an item/],
-  ["a.csv", "alice,30\nbob,41\n", /"alice" may be an item/],
+  ["a.csv", "alice,30\nbob,41\n", /"30" may be an item/],
   ["a.csv", "S1\nS2\n", /may be an item/],
   ["a.csv", "liver\nheart\n", /"liver" may be an item/],
   ["a.csv", "used\nheart\n", /^$/],
   ["a.csv", "declared\nheart\n", /^$/],
   ["a.csv", "used,S1\nheart,S2\n", /^$/],
-  ["a.csv", "adam,fast\nsgd,0.1\n", /"adam" may be an item/],
+  ["a.csv", "file,fastq_1,Sepal.Width\na.jpg,a_1.fq,3.5\n", /^$/],
 ])("%s with %j is refused with %s", async (name, text, expected) => {
   const table = formatOfPath(name) === "table" ? tableOf(text, name) : undefined;
   const items = table ?? readItemFile(Buffer.from(text), "lines", name);

@@ -6,28 +6,26 @@ import { startGroupCluster } from "../../../support/group-cluster.ts";
 const secret = "hunter2";
 const environment = { DB_PASSWORD: secret };
 const step = (keys: string) => `[steps.a]\ncommand = "a"\n${keys}`;
-/** A table is accepted only if the type names one of its columns. */
-const column = 'environment.optional = [{ name = "N" }]\n';
 const matrix = { kind: "matrix", axes: [{ name: "DB_PASSWORD", values: [secret] }] };
 const table = { kind: "file", path: "items.csv" };
 const wired = `environment.default = [{ name = "DSN", value = "me/{{.DB_PASSWORD}}" }]`;
 
 it.each<[string, string, object]>([
   ["a matrix", `command = "a"`, { array: { items: matrix } }],
-  ["a table", `${column}command = "a"`, { array: { items: table } }],
+  ["a table", `command = "a"`, { array: { items: table } }],
   [
     "a URL",
     `command = "a"`,
     { array: { items: { kind: "list", items: [`pg://me:${secret}@db`] } } },
   ],
-  ["a cleanup", `${column}command = "a"\ncleanup.command = "b"`, { array: { items: table } }],
+  ["a cleanup", `command = "a"\ncleanup.command = "b"`, { array: { items: table } }],
   [
     "a pool",
     `command = "a"\n[concurrency]\nlimit = 1\nper = "BLANKET_ITEM"`,
     { array: { items: matrix } },
   ],
   ["a matrix of runs", step(`approve = "Use {{.BLANKET_ITEM}}?"`), { array: { items: matrix } }],
-  ["a table of runs", column + step(""), { array: { items: table } }],
+  ["a table of runs", step(""), { array: { items: table } }],
   ["a step's matrix", step(`matrix = { DB_PASSWORD = ["${secret}"] }`), {}],
   ["a sheet", step(`each = { file = "items.csv" }`), {}],
   ["`as`", step(`each = ["${secret}"]\nas = "DB_PASSWORD"`), {}],
@@ -84,7 +82,7 @@ it("shows the rest of an item", async () => {
 it("does not serve the items or the plan of a group as uploads", async () => {
   const cluster = await startGroupCluster(["rabbit"]);
   const files = [await cluster.upload("items.csv", `DB_PASSWORD,N\n${secret},1\n`)];
-  const { id } = await cluster.workflow(column + step(""), { array: { items: table }, files });
+  const { id } = await cluster.workflow(step(""), { array: { items: table }, files });
   const read = (path: string) => cluster.at((control) => control.taskFile(id, path));
   const error = await read(".blanket/items").catch((caught) => caught);
   expect(error.code).toBe("FILE_UNKNOWN");

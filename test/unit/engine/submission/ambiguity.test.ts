@@ -52,9 +52,30 @@ it.each([
   await workflow(toml("echo $BLANKET_ITEM $liver"), { files });
 });
 
-it("refuses a table unless a column is named", async () => {
+it.each([
+  ["liver,left\nheart,right\n", "liver"],
+  ["base,left\nrun2,right\n", "base"],
+  ["small,run1\n320,run2\n", "run1"],
+  ["adam,auto\nsgd,0.1\n", "auto"],
+  ["a.jpg,small\nb.jpg,320\n", "a.jpg"],
+  ["liver,small\nheart,320\nlung,large\n", "liver"],
+  ["from,to\na.jpg,b\n", undefined],
+  ["optimizer,lr\nsgd,1e-3\nadam,0.1\n", undefined],
+])("takes the first row of %j for an item because of %j", async (text, cell) => {
   const { apply, submit, upload } = await start();
-  const files = [await upload("s.csv", "s1,fast\nsgd,0.1\n")];
+  await apply("job", 'command = "a"');
+  const array = { items: { kind: "file", path: "s.csv" } };
+  const sent = submit({ type: "job", array, files: [await upload("s.csv", text)] });
+  const outcome = await sent.then(
+    () => undefined,
+    ({ message }) => /but "(.+?)" may/.exec(message)[1],
+  );
+  expect(outcome).toBe(cell);
+});
+
+it("refuses a table whose first row looks like the others, unless a column is named", async () => {
+  const { apply, submit, upload } = await start();
+  const files = [await upload("s.csv", "s1,left\ns2,right\n")];
   const array = { items: { kind: "file", path: "s.csv" } };
   await apply("bash_task", 'command = "a"');
   const doubt = refusal("FIELD_INVALID", "# $s1");
