@@ -3,11 +3,12 @@
 import { overdueFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Allowance } from "../../core/placement/host.ts";
-import type { WaitingTask } from "../../core/placement/ready-queue.ts";
+import { planId, type WaitingTask } from "../../core/placement/ready-queue.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { permitRule } from "../../core/task/permit-rule.ts";
 import { currentPreemption, overdueAt } from "../../core/task/preemption.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import { memberHas } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 
@@ -22,7 +23,7 @@ export function allowanceOf(deps: OverdueDeps, record: TaskRecord): Allowance | 
   const { value } = record.decided;
   const endsAt = overdueAt(record);
   if (endsAt === undefined || value.phase !== "CLAIMED" || record.forced) return undefined;
-  if (!deps.members.find(value.owner)?.member.features?.includes(overdueFeature)) return undefined;
+  if (!memberHas(deps.members, value.owner, overdueFeature)) return undefined;
   const owner = deps.replica.rows.ownerOf(record);
   // The attempt's own node decides, and it has dated the start by this clock.
   return { owner, endsAt, isOver: endsAt <= deps.ports.clock.now() };
@@ -37,16 +38,20 @@ export interface Handover {
   readonly attempt: number;
   /** When this node saw the attempt end (monotonic). */
   endedAt?: number;
+  /** At first, the node is closed to the preemptible tasks of all owners. */
+  isExclusive: boolean;
 }
 
 /**
- * Priority or fair share could give the place straight back to the victim, or to its owner's next
+ * Priority or fair share could give the place straight back to the victim, or to another
  * preemptible task. So these must leave it alone for a moment.
  */
 export interface Handovers {
   current(): readonly Handover[];
-  /** Those from which the task must not profit. */
-  closedTo(task: Pick<WaitingTask, "needs" | "owner">): readonly Handover[];
+  closedNodes(task: WaitingTask): readonly NodeId[];
+  /** Whether an overdue holder of one of the pool's permits has stopped for the task or its gang. */
+  owesPermit(name: string, task: WaitingTask): boolean;
+  closesPool(name: string, task: Pick<WaitingTask, "needs" | "owner">): boolean;
 }
 
 /** After the victim's end. The maximum applies while the other task still waits. */
@@ -66,22 +71,32 @@ export function createHandovers(deps: OverdueDeps): Handovers {
     if ((record.ended[attempt]?.at ?? clock.now()) < (overdueAt(record) ?? Infinity)) return;
     const owner = replica.rows.ownerOf(record);
     const pool = permitRule(record.decided.spec)?.pool;
-    byVictim.set(record.id, { owner, node, pool, to: by, attempt });
+    byVictim.set(record.id, { owner, node, pool, to: by, attempt, isExclusive: true });
   }
 
-  function isOver(handover: Handover): boolean {
-    const { to, endedAt } = handover;
-    if (endedAt === undefined) return false;
-    const sinceMs = clock.monotonic() - endedAt;
-    if (replica.live(to)?.working.decided.value.phase !== "OPEN") return sinceMs >= handoverMs.min;
-    if (sinceMs < handoverMs.max) return false;
-    if (!awaitsOtherStop(deps, to)) return true;
-    handover.endedAt = clock.monotonic();
-    return false;
+  const isAwaited = ({ to }: Handover) => replica.live(to)?.working.decided.value.phase === "OPEN";
+
+  /** Returns false once the handover is over. */
+  function advance(handover: Handover): boolean {
+    const sinceMs = clock.monotonic() - (handover.endedAt ?? Infinity);
+    if (sinceMs < handoverMs.min) return true;
+    if (!isAwaited(handover)) return false;
+    handover.isExclusive &&= awaitsOtherStop(deps, handover.to);
+    if (handover.isExclusive) handover.endedAt = clock.monotonic();
+    return handover.isExclusive || sinceMs < handoverMs.max;
+  }
+
+  function closedNodes({ id, needs, owner }: WaitingTask): readonly NodeId[] {
+    if (!needs.preemptible) return [];
+    const all = current();
+    return all
+      .filter((each) => each.owner === owner || (each.isExclusive && isAwaited(each)))
+      .filter(({ node }) => !all.some((each) => each.node === node && each.to === id))
+      .map(({ node }) => node);
   }
 
   function current(): readonly Handover[] {
-    for (const [id, handover] of byVictim) if (isOver(handover)) byVictim.delete(id);
+    for (const [id, handover] of byVictim) if (!advance(handover)) byVictim.delete(id);
     // A stop on an unreachable node may never end.
     return [...byVictim.values()].filter(({ node }) => members.isAlive(node));
   }
@@ -97,19 +112,26 @@ export function createHandovers(deps: OverdueDeps): Handovers {
   });
   return {
     current,
-    closedTo: ({ needs, owner }) =>
-      needs.preemptible ? current().filter((each) => each.owner === owner) : [],
+    closedNodes,
+    owesPermit: (name, task) =>
+      current().some(({ pool, to }) => pool === name && gangOrSelf(replica, to) === planId(task)),
+    closesPool: (name, { needs, owner }) =>
+      needs.preemptible === true &&
+      current().some((each) => each.pool === name && each.owner === owner),
   };
+}
+
+function gangOrSelf(replica: Replica, id: TaskId): TaskId {
+  const member = replica.live(id)?.working.decided.spec.member;
+  return member?.gang ? member.group : id;
 }
 
 /** Whether another victim of the task, or of its gang, is still in its grace period. */
 function awaitsOtherStop({ replica, members }: OverdueDeps, id: TaskId): boolean {
-  function gangOrSelf(task: TaskId): TaskId {
-    const member = replica.live(task)?.working.decided.spec.member;
-    return member?.gang ? member.group : task;
-  }
   return [...replica.rows.bucket("claimed")].some(({ record, node }) => {
     const by = record && currentPreemption(record)?.by;
-    return by && node && members.isAlive(node) && gangOrSelf(by) === gangOrSelf(id);
+    return (
+      by && node && members.isAlive(node) && gangOrSelf(replica, by) === gangOrSelf(replica, id)
+    );
   });
 }

@@ -57,9 +57,9 @@ export function termsOf(
   const sleeperWaitMs = sleeperWaitOf(deps, task, nodes);
   // A gang may need every node.
   const mayYield = gang === undefined && waitedMs < retryYieldMs;
-  const closed = deps.handovers.closedTo(task);
+  const closed = deps.handovers.closedNodes(task);
   const isTooEarlyFor = (node: NodeId): boolean =>
-    closed.some((handover) => handover.node === node) ||
+    closed.includes(node) ||
     (mayYield && yieldsRetry(node, willing, failedOn)) ||
     (waitedMs < sleeperWaitMs && members.sleeps(node));
   const ruledOut =

@@ -184,7 +184,10 @@ function applicants(
         (needs, owner) => isLast(needs) === last && canUsePermit(deps, name, needs, owner),
       ) ?? [],
   );
-  return found.filter((waiter) => isStillWaiting(deps, waiter));
+  const waiting = found.filter((waiter) => isStillWaiting(deps, waiter));
+  const owed = waiting.filter((waiter) => deps.handovers.owesPermit(name, waiter));
+  // `grant` passes over their second mention.
+  return [...owed, ...waiting];
 }
 
 /** A task can also be blocked by its group or by the membership, which changes no record of it. */
@@ -202,6 +205,6 @@ export function hasFreeWorker(deps: PermitDeps, needs: Needs): boolean {
 }
 
 export function canUsePermit(deps: PermitDeps, name: string, needs: Needs, owner: string): boolean {
-  if (deps.handovers.closedTo({ needs, owner }).some(({ pool }) => pool === name)) return false;
+  if (deps.handovers.closesPool(name, { needs, owner })) return false;
   return isRunnable(deps, needs) && !deps.gpuCap.isReached({ needs, owner });
 }

@@ -74,7 +74,7 @@ export const preemptionBugs: Bugs = {
   "overdue-returns-first": {
     story: "overdue-turns",
     what: "an overdue attempt's owner takes back the place that was freed (F82)",
-    changes: [{ file: overdue, text: "each.owner === owner", fault: "false" }],
+    changes: [{ file: overdue, text: "    begin(record);", fault: "" }],
   },
   "preemption-uses-retry": {
     story: "interrupted-preemption",

@@ -90,6 +90,18 @@ it("keeps a freed place for a gang until its slowest victim has stopped", async 
   expect(labels().slice(0, 4)).toEqual(["ada", "deaf", "quick", "quick"]);
 });
 
+it("lets two owners swap their places on one node", async () => {
+  const capacity = { amounts: { gpus: 1, cpus: 1_000 }, gpus: ["0"] };
+  const cpu = { resources: { cpus: 1_000 } };
+  const { ada, bob, pass, runs } = await start(["rabbit"], { capacity, slots: 4 });
+  await ada({ ...hog, ...gpus(1) });
+  await bob({ ...hog, ...cpu });
+  await ada({ ...hog, ...cpu });
+  await bob({ ...hog, ...gpus(1) });
+  await pass(limitMs);
+  expect(runs).toHaveLength(4);
+});
+
 it("never stops an admin's task for a preemptible one", async () => {
   const { job, bob, pass, started, labels } = await start();
   await job("ada", { ...hog, ...card });
@@ -101,7 +113,7 @@ it("never stops an admin's task for a preemptible one", async () => {
 
 it("gives the end of the limit as the latest start", async () => {
   const { ada, bob, at, runs, pass } = await start();
-  await ada({ ...hog, ...card });
+  const first = await ada({ ...hog, ...card });
   const { id } = await bob({ ...hog, ...card });
   await pass(2_000);
   const { keptRoom } = await at((control) => control.why(id));
@@ -109,6 +121,8 @@ it("gives the end of the limit as the latest start", async () => {
   expect(Math.abs(Date.parse(keptRoom.nodes[0].blockers[0].deadline) - dueAt)).toBeLessThan(500);
   await pass(limitMs);
   expect(runs[1].startedAt).toBeLessThan(Date.parse(keptRoom.startsBy));
+  await pass(2_000);
+  expect((await at((control) => control.why(first.id))).keptRoom.startsBy).not.toBeNull();
 });
 
 it("passes over a node whose release does not stop such a task", async () => {
@@ -136,15 +150,16 @@ describe("for a permit", () => {
   });
 
   it("stops nothing for a task that has no place, but does for one behind it", async () => {
-    const { ada, bob, job, pass, ended, preemptions, script } = await start();
+    const { ada, bob, job, pass, find, preemptions, script } = await start();
     script.admin = script.ada;
     await job("admin", card);
     await ada({ ...hog, ...permit, priority: 9 });
     await bob({ ...permit, ...card });
     await pass(2 * limitMs);
     expect(await preemptions()).toBe(0);
-    await ended(await bob(permit, "quick"));
-    expect(await preemptions()).toBe(1);
+    const task = await bob(permit, "quick");
+    await pass(1_000);
+    expect([(await find(task)).state, await preemptions()]).toEqual(["SUCCESS", 1]);
   });
 
   it("stops nothing for an owner at the cap", async () => {
