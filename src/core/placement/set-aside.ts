@@ -44,48 +44,74 @@ interface Shortage {
 }
 
 const overCap: Shortage = { names: ["gpus"], key: "cap", isInFront: false };
+const none: Tasks = [];
+
+interface State {
+  readonly front: Map<WaitingTask, Shortage>;
+  readonly behind: Map<WaitingTask, Shortage>;
+  /** Every resource that one of them lacks, and possibly others. */
+  readonly lacking: Set<string>;
+  hasWoken: boolean;
+}
 
 export function createSetAside(): SetAside {
-  const shortages = new Map<WaitingTask, Shortage>();
-  let hasWoken = false;
-  function plan<Input extends PlanInput>(inputOf: () => Input): { input: Input; plan: Plan } {
-    const before = [...shortages];
-    const isPartial = before.some(([, { isInFront }]) => !isInFront);
-    const input = inputOf();
-    const made = planPlacements(input);
-    const found = shortagesIn(made, input);
-    // The tasks in front stand for those behind them, and any waiting task can forbid a stop.
-    const hasMoved = before.some(
-      ([task, old]) => old.isInFront && found.get(task)?.key !== old.key,
-    );
-    if (hasMoved || made.starts.some(({ victims }) => victims.length > 0)) {
-      shortages.clear();
-      if (isPartial) return plan(inputOf);
-    }
-    for (const [task, shortage] of found) shortages.set(task, shortage);
-    hasWoken = false;
-    return { input, plan: made };
-  }
+  const state: State = { front: new Map(), behind: new Map(), lacking: new Set(), hasWoken: false };
+  const { front, behind } = state;
   return {
-    has: (task) => !hasWoken && shortages.has(task),
+    has: (task) => !state.hasWoken && (behind.has(task) || front.has(task)),
     select(head, admitted) {
-      if (head === undefined) return [];
-      const shortage = shortages.get(head);
-      if (shortage !== undefined) return shortage.isInFront ? [head] : [];
+      if (head === undefined || behind.has(head)) return none;
+      if (front.has(head)) return [head];
       const tasks = admitted();
-      if (tasks.length === 0 && head.gang === undefined) shortages.set(head, overCap);
+      if (tasks.length === 0 && head.gang === undefined) add(state, head, overCap);
       return tasks;
     },
-    plan,
-    wake(changed) {
-      for (const [task, { names }] of shortages) {
-        if (!names.some((name) => changed.includes(name))) continue;
-        shortages.delete(task);
-        hasWoken = true;
-      }
+    plan: (inputOf) => makePlan(state, inputOf),
+    wake(names) {
+      for (const name of names) if (state.lacking.delete(name)) wake(state, name);
     },
-    clear: () => shortages.clear(),
+    clear: () => clear(state),
   };
+}
+
+function add({ front, behind, lacking }: State, task: WaitingTask, shortage: Shortage): void {
+  front.delete(task);
+  behind.delete(task);
+  (shortage.isInFront ? front : behind).set(task, shortage);
+  for (const name of shortage.names) lacking.add(name);
+}
+
+function wake(state: State, name: string): void {
+  for (const shortages of [state.front, state.behind]) {
+    for (const [task, { names }] of shortages) {
+      if (!names.includes(name)) continue;
+      shortages.delete(task);
+      state.hasWoken = true;
+    }
+  }
+}
+
+function clear({ front, behind, lacking }: State): void {
+  for (const each of [front, behind, lacking]) each.clear();
+}
+
+function makePlan<Input extends PlanInput>(
+  state: State,
+  inputOf: () => Input,
+): { input: Input; plan: Plan } {
+  const isPartial = state.behind.size > 0;
+  const input = inputOf();
+  const plan = planPlacements(input);
+  const found = shortagesIn(plan, input);
+  // The tasks in front stand for those behind them, and any waiting task can forbid a stop.
+  const hasMoved = [...state.front].some(([task, { key }]) => found.get(task)?.key !== key);
+  if (hasMoved || plan.starts.some(({ victims }) => victims.length > 0)) {
+    clear(state);
+    if (isPartial) return makePlan(state, inputOf);
+  }
+  for (const [task, shortage] of found) add(state, task, shortage);
+  state.hasWoken = false;
+  return { input, plan };
 }
 
 /** The most that a task could get on a node, and the room that tasks ahead of it keep there. */
