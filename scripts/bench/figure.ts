@@ -37,7 +37,7 @@ export interface Row {
   readonly value: number;
   readonly unit: "/s" | "ms" | "×" | "kB" | "MB" | "%" | "s" | "min" | "B" | "B/s" | "";
   readonly budget?: Budget;
-  /** The run fails if the budget is missed. For ratios of CPU time, which load hardly changes. */
+  /** The run fails if the budget is missed. */
   readonly isRequired?: boolean;
   readonly note?: string;
 }

@@ -1,13 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { mortalLauncher, startTestCluster } from "../../../test/support/cluster.ts";
 import { startTestNode, type TestNode } from "../../../test/support/node.ts";
 import { writeNvidiaSmi } from "../../../test/support/nvidia-smi.ts";
 import { inDirectory, launcherOf, noopType } from "../bench-node.ts";
-import { timed } from "../command.ts";
 import type { BenchContext, Figure, Row } from "../figure.ts";
 import { exactCpuMs } from "../process-facts.ts";
 import { median } from "../statistics.ts";
@@ -31,7 +29,6 @@ const sizes = [1, 2, 4].flatMap((gpus) =>
 );
 const owners = ["ada", "ben", "cleo", "dev", "eva", "finn"];
 const tasksPerRound = 100;
-const idleMs = 10_000;
 
 /** Two equal clusters take turns, so that the machine's other load affects both alike. */
 export const keptCard: Figure = {
@@ -91,63 +88,41 @@ function withLab<T>(lab: Lab, { against }: BenchContext, act: (nodes: Nodes) => 
   });
 }
 
-interface Cost {
-  readonly cpuMs: number;
-  readonly wallMs: number;
-}
-
-type Round = Readonly<Record<"calm" | "crowded", Cost>>;
-
 async function compare(lab: Lab, calm: Nodes, crowded: Nodes, rounds: number): Promise<Row[]> {
   const listMs = await crowd(lab, crowded);
-  const measured = new Map<string, Round[]>();
+  const rows: Row[] = [];
   for (const [way, run] of Object.entries({ "in an array": runArray, "one by one": runEach })) {
     for (const [kind, resources] of Object.entries({ plain: {}, "--cpus 1": { cpus: 1 } })) {
-      const cost = (nodes: Nodes) => costPer(tasksPerRound, nodes, () => run(nodes[0], resources));
+      const cost = (nodes: Nodes) => cpuMsPer(tasksPerRound, nodes, () => run(nodes[0], resources));
       const all: Round[] = [];
       for (let round = 0; round <= rounds; round += 1)
-        all.push({ calm: await cost(calm), crowded: await cost(crowded) });
+        all.push({ calmMs: await cost(calm), crowdedMs: await cost(crowded) });
       // The first round warms up.
-      measured.set(`${kind} tasks ${way}`, all.slice(1));
+      rows.push(ratioRow(`${kind} tasks ${way}`, all.slice(1)));
     }
   }
-  const [calmIdle, crowdedIdle] = await Promise.all([idleCost(calm), idleCost(crowded)]);
-  const idle = { calm: calmIdle, crowded: crowdedIdle };
-  const single = await costPer(sizes.length, crowded, async () => {
+  const singleMs = await cpuMsPer(sizes.length, crowded, async () => {
     for (const task of waitingTasks([])) await post(crowded[0], "/task/", task);
   });
-  const percentOf = ({ cpuMs, wallMs }: Cost): number => (100 * cpuMs) / wallMs / lab.nodes;
   return [
-    ...Array.from(measured, ([what, all]) => ratioRow(what, all, idle)),
+    ...rows,
     { what: "a submission of a new size, in a list", value: listMs, unit: "ms" },
-    { what: "a submission of a new size, alone", value: single.cpuMs, unit: "ms" },
-    {
-      what: "a node between tasks, share of a core",
-      value: percentOf(idle.crowded),
-      unit: "%",
-      note: `${percentOf(idle.calm).toFixed(1)} % while none wait`,
-    },
+    { what: "a submission of a new size, alone", value: singleMs, unit: "ms" },
   ];
 }
 
-/** A node's periodic work is taken off, because its share of a round depends on the other load. */
-function ratioRow(what: string, rounds: readonly Round[], idle: Round): Row {
-  const netMs = (round: Round, side: keyof Round): number =>
-    round[side].cpuMs - (round[side].wallMs * idle[side].cpuMs) / idle[side].wallMs;
-  const text = (side: keyof Round) => median(rounds.map((round) => netMs(round, side))).toFixed(1);
-  const gross = median(rounds.map(({ calm, crowded }) => crowded.cpuMs / calm.cpuMs));
+type Round = Readonly<Record<"calmMs" | "crowdedMs", number>>;
+
+function ratioRow(what: string, rounds: readonly Round[]): Row {
+  const text = (side: keyof Round) => median(rounds.map((round) => round[side])).toFixed(1);
   return {
     what,
-    value: median(rounds.map((round) => netMs(round, "crowded") / netMs(round, "calm"))),
+    value: median(rounds.map(({ calmMs, crowdedMs }) => crowdedMs / calmMs)),
     unit: "×",
     budget: { atMost: 1.5 },
     isRequired: true,
-    note: `${text("crowded")} to ${text("calm")} ms; ${gross.toFixed(2)} × with periodic work`,
+    note: `${text("crowdedMs")} to ${text("calmMs")} ms`,
   };
-}
-
-function idleCost(nodes: Nodes): Promise<Cost> {
-  return costPer(1, nodes, () => delay(idleMs));
 }
 
 /**
@@ -165,8 +140,7 @@ async function crowd(lab: Lab, nodes: Nodes): Promise<number> {
   const timesMs: number[] = [];
   for (const owner of owners) {
     const token = await tokenFor(node, owner);
-    const { cpuMs } = await costPer(list.length, nodes, () => post(node, "/task/", list, token));
-    timesMs.push(cpuMs);
+    timesMs.push(await cpuMsPer(list.length, nodes, () => post(node, "/task/", list, token)));
   }
   return median(timesMs);
 }
@@ -193,11 +167,11 @@ async function runToEnd(node: TestNode, task: object): Promise<void> {
   if (state !== "SUCCESS") throw new Error(`Task ${id} is ${state}.`);
 }
 
-async function costPer(count: number, nodes: Nodes, act: () => Promise<unknown>): Promise<Cost> {
+async function cpuMsPer(count: number, nodes: Nodes, act: () => Promise<unknown>): Promise<number> {
   const total = () => nodes.reduce((sum, node) => sum + exactCpuMs(node.process.pid ?? 0), 0);
   const before = total();
-  const wallMs = await timed(act);
-  return { cpuMs: (total() - before) / count, wallMs: wallMs / count };
+  await act();
+  return (total() - before) / count;
 }
 
 async function tokenFor(node: TestNode, user: string): Promise<string> {
