@@ -1,6 +1,6 @@
 // Finds out from /proc where the processes on the cards come from.
 
-import { readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 
 import { orUndefined } from "../../core/errors.ts";
@@ -43,9 +43,10 @@ export function createOriginFinder(findUser: FindUser): OriginFinder {
     for (const each of family) marks.push(await readMarks(each.pid));
     return {
       user: (await findUser(own.userId)).name,
-      lineage: family.flatMap((each) => [each.pid, each.group]).filter((each) => each > 1),
+      lineage: lineageOf(family),
       taskIds: marks.flatMap((each) => each ?? []),
       isInClosedContainer: own.isInContainer && marks[0] === undefined,
+      ...(own.isInContainer && { clientLineages: clientLineages() }),
     };
   }
 
@@ -59,6 +60,21 @@ export function createOriginFinder(findUser: FindUser): OriginFinder {
     known = found;
     return processes.map((each) => ({ ...each, origin: found.get(each.pid) }));
   };
+}
+
+function lineageOf(family: readonly Status[]): readonly number[] {
+  return family.flatMap(({ pid, group }) => [pid, group]).filter((each) => each > 1);
+}
+
+const containerClients = /^(?:docker|docker-compose|podman|nerdctl)\n/;
+
+function clientLineages(): readonly number[] {
+  return readdirSync("/proc")
+    .filter((name) => /^\d+$/.test(name))
+    .filter((pid) =>
+      containerClients.test(orUndefined(() => readFileSync(`/proc/${pid}/comm`, "latin1")) ?? ""),
+    )
+    .flatMap((pid) => lineageOf(withAncestors(Number(pid))));
 }
 
 function withAncestors(pid: number): readonly Status[] {

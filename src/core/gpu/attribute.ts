@@ -1,7 +1,6 @@
 // Decides who uses a card. Only processes and memory are evidence: an idle card can report a load
 // of 100 %.
 
-import { shortIdDigits } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { programName, type SmiCard, type SmiProcess } from "./smi.ts";
 import type { GpuOtherView } from "./view.ts";
@@ -14,6 +13,8 @@ export interface ProcessOrigin {
   readonly taskIds: readonly string[];
   /** It is in a container whose variables the node may not read. */
   readonly isInClosedContainer: boolean;
+  /** If it is in a container: the lineages of all clients such as `docker run` at its start. */
+  readonly clientLineages?: readonly number[];
 }
 
 export interface GpuProcess extends SmiProcess {
@@ -98,10 +99,8 @@ export function attributeCard(evidence: Evidence): CardUse {
   const memory = memoryByAttempt(owned, holders, spareBytes);
   const strays = attempts
     .filter((attempt) => memory.has(attempt.key) && !holders.includes(attempt))
-    .map((stray) => ({
-      program: `task ${stray.id.slice(0, shortIdDigits)}`,
-      memoryBytes: memory.get(stray.key),
-    }));
+    // Every waiting task shows this, also to a token that may not see the other one.
+    .map(({ key }) => ({ program: "a task with no reservation", memoryBytes: memory.get(key) }));
   const outside = [...others, ...strays].toSorted(largestFirst);
   const hasMemory = holders.some(({ key, hasEnded }) => !hasEnded && memory.get(key) !== 0);
   return {
@@ -128,7 +127,12 @@ function ownersOf(
   const earlier = before?.owners.get(process.pid);
   if (earlier !== undefined) return attempts.filter(({ key }) => earlier.includes(key));
   if (origin === undefined) return holders;
-  return origin.isInClosedContainer ? holders.filter(({ isContainer }) => isContainer) : [];
+  // A daemon starts a container, so its processes do not descend from the task that asked for it.
+  return holders.filter(
+    ({ isContainer, pids }) =>
+      (isContainer && origin.isInClosedContainer) ||
+      pids.some((pid) => origin.clientLineages?.includes(pid)),
+  );
 }
 
 function isFrom({ taskIds, lineage }: ProcessOrigin, { id, pids }: GpuAttempt): boolean {

@@ -87,7 +87,8 @@ it("names the program or the task in the way, and the setting", async () => {
   await change({ cards, origins: { 8: { taskIds: [stray.id] } } });
   await end(holder.id);
   const { reason } = await submit();
-  expect(reason).toContain(`python and task ${stray.id.slice(0, 8)}`);
+  expect(reason).toContain("python and a task with no reservation");
+  expect(reason).not.toContain(stray.id.slice(0, 8));
   expect(reason).toContain("gpu_busy_memory");
 });
 
@@ -119,6 +120,18 @@ it("attributes processes by ancestor and by variable, also without a reservation
   expect(await gpus()).toMatchObject([
     { tasks: [{ id: holder.id, share: 1, memoryBytes: 500 * mib }], others: [{ user: "ada" }] },
     { state: "busy", tasks: [{ id: stray.id, share: 0 }], others: [] },
+  ]);
+});
+
+it("gives a container to the card's task only if that runs a client such as docker", async () => {
+  await start({ cards: [{}, {}] });
+  const tasks = [await submit(), await submit()];
+  const origin = { clientLineages: [(await world.reaches(tasks[0].id, "RUNNING")).pid] };
+  const cards = [7, 8].map((pid) => ({ processes: [{ pid, mib: 5_000 }] }));
+  await change({ cards, origins: { 7: origin, 8: origin } });
+  expect(await gpus()).toMatchObject([
+    { tasks: [{ memoryBytes: 5_000 * mib }], others: [] },
+    { others: [{ pid: 8 }] },
   ]);
 });
 
