@@ -94,7 +94,7 @@ export const timeoutMaxFeature = "timeout-max";
 /** A node gives a task no timeout by default, and its allocations serve such tasks. */
 export const untimedFeature = "untimed";
 
-/** A node stops a preemptible attempt that has outlived `timeout_max` for any other owner's task. */
+/** A node stops a preemptible attempt that has outlived `timeout_max` for any other owner. */
 export const overdueFeature = "overdue";
 
 /** The oldest release whose nodes may run beside this one. */

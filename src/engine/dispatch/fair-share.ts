@@ -124,8 +124,8 @@ function tallyOf({ within }: Tallies, bottleneck: string): Tally {
 }
 
 /**
- * How much longer another node's claim counts toward the cap. If that node or a quorum of the voters
- * stays away, the claim may never end, and would use up its owner's cap for good.
+ * How much longer another node's claim counts toward the cap. If that node or a quorum of the
+ * voters stays away, the claim may never end, and would use up its owner's cap for good.
  */
 function countsForMs({ members }: FairShareDeps, record: TaskRecord, node: NodeId): number {
   const voters = votersOf(record);

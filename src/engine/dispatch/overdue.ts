@@ -49,7 +49,7 @@ export interface Handover {
 export interface Handovers {
   current(): readonly Handover[];
   closedNodes(task: WaitingTask): readonly NodeId[];
-  /** Whether an overdue holder of one of the pool's permits has stopped for the task or its gang. */
+  /** Whether an overdue holder of a permit of the pool has stopped for the task or its gang. */
   owesPermit(name: string, task: WaitingTask): boolean;
   closesPool(name: string, task: Pick<WaitingTask, "needs" | "owner">): boolean;
 }

@@ -37,7 +37,7 @@ export interface Members extends VoterChoice {
   isAlive(id: NodeId): boolean;
   /** How long the node has been unreachable; undefined if it is alive. */
   awayMs(id: NodeId): number | undefined;
-  /** How much longer the node's absence counts as a restart. Infinity if alive, and 0 if removed. */
+  /** How much longer the node's absence counts as a restart: Infinity if alive, 0 if removed. */
   expectedForMs(id: NodeId): number;
   /** The other members that are alive, or whose absence still counts as a restart. */
   expected(): readonly SeenMember[];

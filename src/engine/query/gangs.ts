@@ -58,8 +58,8 @@ export interface Gangs {
 }
 
 /**
- * How long the first claims wait for the others. It grows, because an external worker claims without
- * a plan, and would claim and release without pause.
+ * How long the first claims wait for the others. It grows, because an external worker claims
+ * without a plan, and would claim and release without pause.
  */
 const stallBackoffMs = { first: 5_000, max: 300_000 };
 

@@ -65,7 +65,7 @@ const interruptedPreemption: Story = {
 const turnMs = 30_000;
 
 /**
- * Two owners want one slot or one permit for good, and one of them has a backlog of higher priority.
+ * Two owners want one slot or one permit for good, and one has a backlog of higher priority.
  * They take turns of `timeout_max`.
  */
 const overdueTurns: Story = {
