@@ -99,29 +99,18 @@ function isAdmitted(moment: Moment, job: Job): boolean {
   return job.id !== undefined && isFirstUnderCap(moment, job) && hasPermit(moment, job);
 }
 
-/** An owner's earlier job holds it back if that one waits for the cap, or has the same needs. */
-function isFirstUnderCap(moment: Moment, job: Job): boolean {
+/** The owner's earlier jobs come first under the cap, even if they find no place yet. */
+function isFirstUnderCap({ ledger, running, waiting }: Moment, job: Job): boolean {
   if (cappedOf(job) === 0) return true;
-  const { ledger, running, waiting } = moment;
-  const earlier = waiting.filter(
-    (other) => other !== job && other.owner === job.owner && mayBeEarlier(other, job),
-  );
-  if (!earlier.every((other) => isUnderCap(ledger, other, running))) return false;
-  const alike = [job, ...earlier.filter((other) => hasSameNeeds(other, job))];
-  return (
-    alike.reduce((sum, each) => sum + cappedOf(each), heldBy(job.owner, running)) <= ledger.cap
-  );
+  const first = waiting.filter((other) => other.owner === job.owner && mayBeEarlier(other, job));
+  const wanted = first.reduce((sum, each) => sum + cappedOf(each), 0);
+  return heldBy(job.owner, running) + wanted <= ledger.cap;
 }
 
+/** True for the job itself. */
 function mayBeEarlier(other: Job, job: Job): boolean {
   if (other.priority !== job.priority) return other.priority > job.priority;
   return other.submittedAt < job.submittedAt + marginMs;
-}
-
-function hasSameNeeds(a: Job, b: Job): boolean {
-  const needsOf = (job: Job): string =>
-    [job.cards, job.share, job.milliCpus, job.isPooled, job.gang !== undefined, job.tags].join();
-  return needsOf(a) === needsOf(b);
 }
 
 /** Any other job of the pool that has not ended may have permits. */
