@@ -8,6 +8,7 @@ import { groupBugs } from "./group-bugs.ts";
 import { homeBugs } from "./home-bugs.ts";
 import { hoursBugs } from "./hours-bugs.ts";
 import { isolationBugs } from "./isolation-bugs.ts";
+import { labBugs } from "./lab-bugs.ts";
 import { latecomerBugs } from "./latecomer-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { loadBugs } from "./load-bugs.ts";
@@ -48,6 +49,7 @@ export const bugs: Bugs = {
   ...preemptionBugs,
   ...checkpointBugs,
   ...placementBugs,
+  ...labBugs,
   ...loadBugs,
   ...transferBugs,
   ...latecomerBugs,

@@ -1,0 +1,60 @@
+import type { Bugs } from "./bug.ts";
+
+const plan = "src/core/placement/plan.ts";
+
+/** Flaws in how gangs, kept room, preemption and the GPU cap work together. */
+export const labBugs: Bugs = {
+  "gang-room-idles": {
+    what: "short tasks do not use a node on which a waiting gang already has room (F116)",
+    mode: "lab",
+    changes: [
+      { file: plan, text: "const keep = { ...room, until };", fault: "const keep = room;" },
+    ],
+  },
+  "gang-preempts-early": {
+    what: "a gang stops preemptible tasks before it has all its places (F117)",
+    mode: "lab",
+    changes: [
+      {
+        file: plan,
+        text: "wait(draft, task, open);",
+        fault: `wait(draft, task, open);
+          for (const place of places) if (place.victims.length > 0) start(draft, task, place);`,
+      },
+    ],
+  },
+  "gang-keeps-nothing": {
+    what: "no node keeps room for a gang (F99)",
+    mode: "lab",
+    changes: [
+      {
+        file: plan,
+        text: "if (isSized(task)) keepFor",
+        fault: "if (isSized(task) && !task.gang) keepFor",
+      },
+    ],
+  },
+  "members-capped-alone": {
+    what: "the GPU cap checks each member of a gang by itself (F85)",
+    mode: "lab",
+    changes: [
+      { file: plan, text: "count * gpuThousandthsOf", fault: "gpuThousandthsOf" },
+      {
+        file: "src/engine/dispatch/gpu-cap.ts",
+        text: "count * gpuThousandthsOf",
+        fault: "gpuThousandthsOf",
+      },
+    ],
+  },
+  "restart-frees-cap": {
+    what: "the tasks of a daemon that restarts do not count toward the GPU cap (F118)",
+    mode: "lab",
+    changes: [
+      {
+        file: "src/engine/dispatch/fair-share.ts",
+        text: "Math.min(members.expectedForMs(node),",
+        fault: "Math.min(members.isAlive(node) ? Infinity : 0,",
+      },
+    ],
+  },
+};
