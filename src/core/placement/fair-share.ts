@@ -1,5 +1,6 @@
 // @see docs/protocol.md#fair-share
 
+import type { TaskId } from "../ids.ts";
 import { isPortResource } from "../resources/ports.ts";
 import { amountOf, builtInResources } from "../resources/resources.ts";
 import { firstPassing } from "../sorted-list.ts";
@@ -7,7 +8,13 @@ import type { TaskSpec } from "../spec/spec.ts";
 import { addCount } from "../stats/histogram.ts";
 import { permitRule } from "../task/permit-rule.ts";
 import { needsGpus } from "./eligible.ts";
-import { comparePick, type WaitingTask } from "./ready-queue.ts";
+import {
+  compareFairly,
+  comparePick,
+  type CompareShares,
+  planId,
+  type WaitingTask,
+} from "./ready-queue.ts";
 
 /** By owner. */
 export interface Shares {
@@ -64,6 +71,27 @@ export function compareShares(shares: Shares, a: WaitingTask, b: WaitingTask): n
   const { running, lastTurn } = (a.bottleneck === b.bottleneck && sharesFor(shares, a)) || shares;
   const more = (running.get(a.owner) ?? 0) - (running.get(b.owner) ?? 0);
   return more || (lastTurn.get(a.owner) ?? 0) - (lastTurn.get(b.owner) ?? 0);
+}
+
+export interface LineOrder {
+  readonly shares: CompareShares;
+  /** The tasks that keep their turn: see `Keeping.hasTurn`. */
+  readonly turns: ReadonlySet<TaskId>;
+  /** The gangs of which a member has been claimed. Its place idles until the others follow. */
+  readonly begun?: ReadonlySet<TaskId>;
+}
+
+/** The order in which a plan goes through the waiting tasks. */
+export function compareInLine(line: LineOrder, a: WaitingTask, b: WaitingTask): number {
+  const ofA = precedenceOf(line, a);
+  const ofB = precedenceOf(line, b);
+  if (ofA === 0 && ofB === 0) return compareFairly(line.shares, a, b);
+  return b.priority - a.priority || comparePreemptible(a, b) || ofB - ofA || comparePick(a, b);
+}
+
+function precedenceOf({ turns, begun }: LineOrder, task: WaitingTask): number {
+  const id = planId(task);
+  return begun?.has(id) ? 2 : Number(turns.has(id));
 }
 
 export interface QueuePlace {

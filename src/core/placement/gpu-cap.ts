@@ -8,6 +8,8 @@ export interface CapFacts {
   amountOf(task: WaitingTask): number;
   /** Whether it finds no node. It then holds back only tasks with the same needs. */
   isStuck(task: WaitingTask): boolean;
+  /** Whether another member of its gang has been claimed, and so counts already. */
+  hasBegun(task: WaitingTask): boolean;
 }
 
 /**
@@ -17,11 +19,14 @@ export interface CapFacts {
 export function withinCap(
   tasks: readonly WaitingTask[],
   free: number,
-  { amountOf, isStuck }: CapFacts,
+  { amountOf, isStuck, hasBegun }: CapFacts,
 ): readonly WaitingTask[] {
   const stuck = new Map<string, number>();
   let left = free;
-  return tasks.toSorted(comparePick).filter((task) => {
+  const line = tasks.toSorted(
+    (a, b) => Number(hasBegun(b)) - Number(hasBegun(a)) || comparePick(a, b),
+  );
+  return line.filter((task) => {
     const amount = amountOf(task);
     const key = needsKey(task.needs);
     // Otherwise the owner's smaller tasks would starve it.

@@ -14,8 +14,10 @@ import {
   freeSlotsFor,
   type Host,
   hostWith,
+  noTimeLimit,
   type Occupant,
   type TimeLimit,
+  withArrivals,
   without,
 } from "./host.ts";
 import { type Claimant, makesWayAt, mayPreempt } from "./preemption.ts";
@@ -98,10 +100,24 @@ export function isKeptFrom(
 ): boolean {
   const { needs } = other;
   if (mayBackfill(kept, other, now)) return false;
-  if (fitOf(needs, { ...host.room, ...holdFor(kept.task.needs) }) === "held") return true;
-  return (
-    keepsLastSlot(kept, host) && freeSlotsFor(host, needs) === freeSlotsFor(host, kept.task.needs)
-  );
+  const isInTheWay =
+    fitOf(needs, { ...host.room, ...holdFor(kept.task.needs) }) === "held" ||
+    (keepsLastSlot(kept, host) &&
+      freeSlotsFor(host, needs) === freeSlotsFor(host, kept.task.needs));
+  return isInTheWay && !canPreemptBeside(kept, host, other);
+}
+
+/** A gang that waits for another node can still get its place here from preemptible attempts. */
+function canPreemptBeside(
+  { task, canPreempt }: KeptRoom,
+  host: Host,
+  { needs, priority }: Claimant,
+): boolean {
+  if (task.gang === undefined || !canPreempt) return false;
+  const victims = host.occupants.filter((each) => mayPreempt(task, each));
+  if (victims.length === 0) return false;
+  const after = withArrivals(host, [{ id: task.gang, priority, needs, limit: noTimeLimit }]);
+  return fits(without(after, victims), task.needs);
 }
 
 /** Whether `other` would leave the kept room in time. */

@@ -2,13 +2,13 @@
 // carries out its own part. @see docs/protocol.md#placement
 
 import { compareData } from "../compare.ts";
-import type { NodeId, TaskId } from "../ids.ts";
+import type { NodeId } from "../ids.ts";
 import { gpuThousandthsOf } from "../resources/resources.ts";
 import type { Keeping } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
 import { addCount } from "../stats/histogram.ts";
 import { needsGpus } from "./eligible.ts";
-import { comparePreemptible } from "./fair-share.ts";
+import { compareInLine, type LineOrder } from "./fair-share.ts";
 import {
   fits,
   type Host,
@@ -35,14 +35,7 @@ import {
   takenPlaceOn,
 } from "./places.ts";
 import { claimantKey, isClosedTo } from "./preemption.ts";
-import {
-  compareFairly,
-  comparePick,
-  isSized,
-  planId,
-  type CompareShares,
-  type WaitingTask,
-} from "./ready-queue.ts";
+import { isSized, planId, type WaitingTask } from "./ready-queue.ts";
 
 /** What a node can do for a task: start it, stop others for it, or keep room for it. */
 export type Action = "start" | "stop" | "keep";
@@ -64,17 +57,14 @@ export interface Terms {
   readonly preferred?: NodeId | undefined;
 }
 
-export interface PlanInput {
+export interface PlanInput extends LineOrder {
   readonly hosts: readonly Host[];
   /** The first tasks of each ready queue, with one member of each gang. */
   readonly queues: readonly (readonly WaitingTask[])[];
-  readonly shares: CompareShares;
   /** Called only for the tasks that the plan reaches. */
   termsOf(task: WaitingTask): Terms;
   /** What each node has announced. */
   readonly kept: ReadonlyMap<NodeId, Keeping>;
-  /** The tasks that keep their turn: see `Keeping.hasTurn`. */
-  readonly turns: ReadonlySet<TaskId>;
   /** Unix milliseconds. */
   readonly now: number;
 }
@@ -183,13 +173,6 @@ export function planPlacements(input: PlanInput): Plan {
 function waveOf({ needs }: WaitingTask): string {
   if (needs.resources === undefined) return "slots";
   return needsGpus(needs) ? "gpus" : "resources";
-}
-
-function compareInLine({ shares, turns }: PlanInput, a: WaitingTask, b: WaitingTask): number {
-  const [ofA, ofB] = [turns.has(planId(a)), turns.has(planId(b))];
-  if (!ofA && !ofB) return compareFairly(shares, a, b);
-  const order = b.priority - a.priority || comparePreemptible(a, b);
-  return order || Number(ofB) - Number(ofA) || comparePick(a, b);
 }
 
 function candidateOf({ input, kinds }: Draft, entry: WaitingTask): Candidate {

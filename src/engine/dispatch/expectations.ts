@@ -16,6 +16,11 @@ export interface Expectations {
   passedOver(task: WaitingTask): readonly Part[];
   /** The node that is probably claiming the task at this moment. */
   claimant(task: WaitingTask): NodeId | undefined;
+  /**
+   * Whether the plans have given this node a place of the gang for a while. Attempts often end at
+   * once on several nodes, and each node at first knows only of its own.
+   */
+  isSettled(gang: TaskId): boolean;
   /** Milliseconds until one of these answers changes for a task that could start. */
   nextIn(): number | undefined;
   clear(): void;
@@ -34,14 +39,16 @@ interface Expected extends Part {
   readonly wasKeeping: boolean;
 }
 
-/** A wrong place costs more for a task with GPUs, so it waits longer for the right one. */
-const patienceMs = { start: 500, gpuStart: 2_000, stop: 10_000, keep: 10_000 };
+/** A wrong place costs more for a gang or a task with GPUs, so it waits longer for the right one. */
+const patienceMs = { start: 500, costlyStart: 2_000, stop: 10_000, keep: 10_000 };
 const passedOverMs = 60_000;
 const claimMs = 250;
+const settleMs = 250;
 
 export function createExpectations(clock: EnginePorts["clock"], self: NodeId): Expectations {
   let byTask = new Map<TaskId, readonly Expected[]>();
   const partsOf = (task: WaitingTask) => byTask.get(planId(task)) ?? [];
+  let settledAt = new Map<TaskId, number>();
   let notedAt = 0;
   return {
     note(plan, kept) {
@@ -62,29 +69,41 @@ export function createExpectations(clock: EnginePorts["clock"], self: NodeId): E
         const added = parts
           .filter((part) => !includesPart(old, part))
           .map(({ task, node, action }) => {
-            const ms =
-              patienceMs[action === "start" && needsGpus(task.needs) ? "gpuStart" : action];
+            const ms = patienceFor(task, action);
             const dueAt = now + ms + extraMs(ms, lagOf(clock));
             return { node, action, since: now, dueAt, wasKeeping: isKeeping(node) };
           });
         if (old.length + added.length > 0) next.set(id, [...old, ...added]);
       }
       byTask = next;
+      const gangs = plan.starts.flatMap(({ task: { gang }, node, isReady }) =>
+        gang !== undefined && node === self && isReady ? gang : [],
+      );
+      settledAt = new Map(gangs.map((gang) => [gang, settledAt.get(gang) ?? now + settleMs]));
     },
     passedOver: (task) => partsOf(task).filter(({ dueAt }) => dueAt <= clock.monotonic()),
     claimant: (task) =>
       partsOf(task).find(
         ({ action, since }) => action === "start" && clock.monotonic() < since + claimMs,
       )?.node,
+    isSettled: (gang) => (settledAt.get(gang) ?? Infinity) <= clock.monotonic(),
     nextIn() {
-      if (byTask.size === 0) return undefined;
+      if (byTask.size + settledAt.size === 0) return undefined;
       const starts = [...byTask.values()].flat().filter(({ action }) => action === "start");
       const times = starts.flatMap(({ since, dueAt }) => [since + claimMs, dueAt]);
-      const next = Math.min(...times.filter((time) => time > notedAt));
+      const next = Math.min(...[...times, ...settledAt.values()].filter((time) => time > notedAt));
       return next === Infinity ? undefined : Math.max(1, next - clock.monotonic());
     },
-    clear: () => byTask.clear(),
+    clear() {
+      byTask.clear();
+      settledAt.clear();
+    },
   };
+}
+
+function patienceFor({ needs, gang }: WaitingTask, action: Action): number {
+  const isCostly = needsGpus(needs) || gang !== undefined;
+  return patienceMs[action === "start" && isCostly ? "costlyStart" : action];
 }
 
 export function includesPart(parts: readonly Part[], { node, action }: Part): boolean {

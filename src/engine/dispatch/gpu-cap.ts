@@ -53,6 +53,8 @@ export interface GpuCap {
   pause(task: Owned): void;
   /** Delays a new task likewise, because an earlier one may still be on its way to this node. */
   queued(task: WaitingTask): void;
+  /** Delays the owner's claims while a task has left its queue, and its claim does not count yet. */
+  withdrawn(id: TaskId): void;
   isPaused(task: WaitingTask): boolean;
   /**
    * The tasks that it holds back, but only just after a capped task has left a place here. The
@@ -64,6 +66,7 @@ export interface GpuCap {
 }
 
 const pauseMs = 250;
+const writeMs = 10;
 const settleMs = 2_000;
 const stuckAfterMs = 3_000;
 /** A sync that keeps failing must not idle the node's cards for good. */
@@ -88,6 +91,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     withinCap(firstOf(deps, queues, owner), gpusLeftFor(deps, owner), {
       amountOf: (each) => amountOf(deps, each),
       isStuck,
+      hasBegun: ({ gang }) => gang !== undefined && deps.gangs.vacanciesOf(gang)?.hasBegun === true,
     });
   deps.runs.onFinish((id) => {
     const spec = deps.replica.live(id)?.working.decided.spec;
@@ -127,11 +131,13 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
 }
 
 function createPauses(
-  { ports: { clock }, members, session }: CapDeps,
+  { ports: { clock }, members, session, replica }: CapDeps,
   applies: GpuCap["applies"],
-): Pick<GpuCap, "pause" | "queued" | "isPaused" | "takeRetryMs"> {
+): Pick<GpuCap, "pause" | "queued" | "withdrawn" | "isPaused" | "takeRetryMs"> {
   const [ofOwners, ofTasks] = [new Map<string, number>(), new WeakMap<WaitingTask, number>()];
   const isContested = (needs: Needs): boolean => applies(needs) && !members.isAlone();
+  /** A claim counts once it is stored. These are the owners of those that are being written. */
+  const unstored = new Map<TaskId, string>();
   let retryMs: number | undefined;
   let catchUpEndsAt: number | undefined;
   /** A node that has just started does not know which tasks began while it was down. */
@@ -147,12 +153,22 @@ function createPauses(
     queued(task) {
       if (isContested(task.needs)) ofTasks.set(task, clock.monotonic() + pauseMs);
     },
+    withdrawn(id) {
+      const task = replica.live(id);
+      if (task?.working.decided.value.phase !== "CLAIMED") return;
+      if (task.published?.decided.value.phase === "CLAIMED") return;
+      if (!isContested(task.working.decided.spec)) return;
+      unstored.set(id, replica.rows.ownerOf(task.working));
+      // The writer reports a failure.
+      void Promise.allSettled([task.committed]).then(() => unstored.delete(id));
+    },
     isPaused(task) {
       if (!applies(task.needs)) return false;
       const until = Math.max(
         ofOwners.get(task.owner) ?? 0,
         ofTasks.get(task) ?? 0,
         catchUpPauseEnd(),
+        [...unstored.values()].includes(task.owner) ? clock.monotonic() + writeMs : 0,
       );
       const leftMs = Math.ceil(until - clock.monotonic());
       if (leftMs > 0) retryMs = Math.min(retryMs ?? leftMs, leftMs);

@@ -89,6 +89,7 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
       claimOrder.forget(id);
       const resources = waiting.entryOf(id)?.needs.resources;
       if (resources) planner.setAside.wake(Object.keys(resources));
+      deps.gpuCap.withdrawn(id);
     },
   });
   const { queues } = waiting;

@@ -227,7 +227,8 @@ function inputOf(state: State): PlanInput & { readonly hosts: ReturnType<typeof 
     termsOf: (task) => termsOfQueued(state, task),
     // A node that has just restarted may have been draining for days, so it competes once more.
     kept: state.plan === noPlan ? new Map() : kept,
-    turns: new Set([...begun, ...keeps.flatMap(({ id, hasTurn }) => (hasTurn ? id : []))]),
+    turns: new Set(keeps.flatMap(({ id, hasTurn }) => (hasTurn ? id : []))),
+    begun: new Set(begun),
     now: members.time(),
   };
 }
@@ -273,7 +274,7 @@ function choiceIn(state: State, queue: Queue): readonly WaitingTask[] | "by-rank
   if (queue.front[0]?.gang !== undefined) return membersFor(state, queue);
   const byRank = goesByRank(state, queue);
   if (byRank && needsOnlySlot(state, queue.needs)) return "by-rank";
-  const planned = ownStarts(state)
+  const planned = dueStarts(state)
     .filter(({ task, victims }) => victims.length === 0 && queue.front.includes(task))
     .map(({ task }) => task);
   const keptFor = state.plan.keeps.get(state.deps.options.nodeId);
@@ -283,10 +284,23 @@ function choiceIn(state: State, queue: Queue): readonly WaitingTask[] | "by-rank
   return byRank && planned.length > 0 && isFree ? "by-rank" : planned;
 }
 
+/** The first claim of a gang waits until the nodes agree, and the starts behind it wait too. */
+function dueStarts(state: State): readonly Start[] {
+  const { gangs, members } = state.deps;
+  const starts = ownStarts(state);
+  const isEarly = ({ task: { gang }, isReady }: Start): boolean =>
+    gang !== undefined &&
+    isReady &&
+    !state.expectations.isSettled(gang) &&
+    !gangs.vacanciesOf(gang)?.hasBegun;
+  const count = members.isAlone() ? -1 : starts.findIndex(isEarly);
+  return count < 0 ? starts : starts.slice(0, count);
+}
+
 /** The planned nodes of a gang take its open ranks in the order of their ids. */
 function membersFor(state: State, { front }: Queue): readonly WaitingTask[] {
   const { gangs, options } = state.deps;
-  return ownStarts(state).flatMap(({ task: { gang }, isReady }) => {
+  return dueStarts(state).flatMap(({ task: { gang }, isReady }) => {
     if (gang === undefined || !isReady) return [];
     const index = state.plan.starts.filter(
       ({ task, node }) => task.gang === gang && node < options.nodeId,

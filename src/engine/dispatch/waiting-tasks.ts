@@ -213,8 +213,7 @@ function waitingTask(deps: WaitingDeps, record: TaskRecord): WaitingTask {
   const gang = gangOf(spec);
   // The members of a gang stay together in their queue.
   const { createdAt } = (gang && deps.replica.live(gang)?.working) ?? record;
-  const timeoutMs =
-    spec.resources || gang ? timeLimitOf(deps, spec).timeoutMs : Infinity;
+  const timeoutMs = spec.resources || gang ? timeLimitOf(deps, spec).timeoutMs : Infinity;
   return {
     id,
     priority: spec.priority,

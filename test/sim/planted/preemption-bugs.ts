@@ -45,8 +45,8 @@ export const preemptionBugs: Bugs = {
     what: "a preemptible task takes the place that was freed, and is preempted again (F82)",
     changes: [
       {
-        file: "src/core/placement/plan.ts",
-        text: "if (!ofA && !ofB) return",
+        file: "src/core/placement/fair-share.ts",
+        text: "if (ofA === 0 && ofB === 0) return",
         fault: "return",
       },
       {

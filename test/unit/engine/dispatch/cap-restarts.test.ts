@@ -81,3 +81,16 @@ it("counts the tasks that started while the node was down, before it starts one"
   await pass(40_000);
   expect(runsOf("long")).toHaveLength(0);
 });
+
+it("holds while a node stores a peer's claim", async () => {
+  const { job, pass, machines, runs } = await start();
+  const first = await job("more", { ...gpus(2), tags: ["badger"] });
+  await pass(3_000);
+  await job("long", { ...gpus(2), tags: ["otter"] });
+  await job("long", { ...gpus(2), tags: ["rabbit"] });
+  await pass(3_000);
+  machines.rabbit.disk().slowness = 50;
+  void machines.badger.ask((control) => control.cancel(first.id));
+  await pass(15_000);
+  expect(runs.map(({ node }) => node)).toEqual(["badger", "otter"]);
+});

@@ -114,6 +114,15 @@ it("preempts nothing until the gang has all its permits", async () => {
   expect(runsOf("ddp")).toHaveLength(3);
 });
 
+it("lets a task take a free card if the gang can preempt for its own", async () => {
+  const { add, count, runsOf } = await start();
+  await add("long", gpus(4, { tags: ["badger"] }));
+  const sweep = await add("sweep", gpus(1, { preemptible: true, tags: ["otter"], ...range(2) }));
+  await add("ddp", gpus(2, { gang: 3 }));
+  await add("small", gpus(2, { tags: ["otter"] }));
+  expect([runsOf("small").length, await count(sweep, "RUNNING")]).toEqual([1, 2]);
+});
+
 describe("under a cap of four GPUs", () => {
   it.each([
     [2, 2, 2],

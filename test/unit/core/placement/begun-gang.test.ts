@@ -1,0 +1,23 @@
+/** Goal: a gang with a claim gets its other places first. Method: the two orders, directly. */
+import { expect, it } from "vitest";
+
+import { compareInLine } from "../../../../src/core/placement/fair-share.ts";
+import { withinCap } from "../../../../src/core/placement/gpu-cap.ts";
+
+const older = { id: "older", owner: "ada", priority: 0, createdAt: 1, needs: { type: "a" } };
+const member = { ...older, id: "member", gang: "gang", createdAt: 2 };
+
+it("goes before an older task that has its turn, but not before a higher priority", () => {
+  const line = { shares: () => 0, turns: new Set(["older"]), begun: new Set(["gang"]) };
+  expect(compareInLine(line, member, older)).toBeLessThan(0);
+  expect(compareInLine(line, member, { ...older, priority: 1 })).toBeGreaterThan(0);
+});
+
+it("stays under the cap, although its claim leaves too little for an earlier task", () => {
+  const facts = {
+    amountOf: ({ gang }) => (gang ? 1_000 : 4_000),
+    isStuck: () => false,
+    hasBegun: ({ gang }) => gang !== undefined,
+  };
+  expect(withinCap([older, member], 3_000, facts)).toEqual([member]);
+});
