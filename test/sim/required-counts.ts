@@ -61,7 +61,21 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
 
   disasters: ["recover"],
 
-  lab: [],
+  lab: [
+    "a waiting gang is passed for a short timeout",
+    "a waiting gang is passed for being preemptible",
+    "a waiting gang is passed for a higher priority",
+    "a waiting gang is passed for the cap",
+    "a waiting gang is passed by another",
+    "a task starts after its preemption",
+    "a gang starts after its preemption",
+    "a task fills its owner's cap",
+    "a gang fills its owner's cap",
+    "restart while an owner waits at the cap",
+    "daemon killed",
+    "daemon stopped",
+    "gang starts despite a stream",
+  ],
 };
 
 /** The required counts that are missing from the simulator's output. */
