@@ -92,5 +92,5 @@ it("holds while a node stores a peer's claim", async () => {
   machines.rabbit.disk().slowness = 50;
   void machines.badger.ask((control) => control.cancel(first.id));
   await pass(15_000);
-  expect(runs.map(({ node }) => node)).toEqual(["badger", "otter"]);
+  expect(runs.map((run) => run.node)).toEqual(["badger", "otter"]);
 });
