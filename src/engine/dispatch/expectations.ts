@@ -16,11 +16,8 @@ export interface Expectations {
   passedOver(task: WaitingTask): readonly Part[];
   /** The node that is probably claiming the task at this moment. */
   claimant(task: WaitingTask): NodeId | undefined;
-  /**
-   * Whether the plans have given this node a place of the gang for a while. Attempts often end at
-   * once on several nodes, and each node at first knows only of its own.
-   */
-  isSettled(gang: TaskId): boolean;
+  /** Call this when the task has been claimed, so that its next attempt may use every node. */
+  forget(id: TaskId): void;
   /** Milliseconds until one of these answers changes for a task that could start. */
   nextIn(): number | undefined;
   clear(): void;
@@ -43,12 +40,10 @@ interface Expected extends Part {
 const patienceMs = { start: 500, costlyStart: 2_000, stop: 10_000, keep: 10_000 };
 const passedOverMs = 60_000;
 const claimMs = 250;
-const settleMs = 250;
 
 export function createExpectations(clock: EnginePorts["clock"], self: NodeId): Expectations {
   let byTask = new Map<TaskId, readonly Expected[]>();
   const partsOf = (task: WaitingTask) => byTask.get(planId(task)) ?? [];
-  let settledAt = new Map<TaskId, number>();
   let notedAt = 0;
   return {
     note(plan, kept) {
@@ -76,28 +71,21 @@ export function createExpectations(clock: EnginePorts["clock"], self: NodeId): E
         if (old.length + added.length > 0) next.set(id, [...old, ...added]);
       }
       byTask = next;
-      const gangs = plan.starts.flatMap(({ task: { gang }, node, isReady }) =>
-        gang !== undefined && node === self && isReady ? gang : [],
-      );
-      settledAt = new Map(gangs.map((gang) => [gang, settledAt.get(gang) ?? now + settleMs]));
     },
     passedOver: (task) => partsOf(task).filter(({ dueAt }) => dueAt <= clock.monotonic()),
     claimant: (task) =>
       partsOf(task).find(
         ({ action, since }) => action === "start" && clock.monotonic() < since + claimMs,
       )?.node,
-    isSettled: (gang) => (settledAt.get(gang) ?? Infinity) <= clock.monotonic(),
+    forget: (id) => void byTask.delete(id),
     nextIn() {
-      if (byTask.size + settledAt.size === 0) return undefined;
+      if (byTask.size === 0) return undefined;
       const starts = [...byTask.values()].flat().filter(({ action }) => action === "start");
       const times = starts.flatMap(({ since, dueAt }) => [since + claimMs, dueAt]);
-      const next = Math.min(...[...times, ...settledAt.values()].filter((time) => time > notedAt));
+      const next = Math.min(...times.filter((time) => time > notedAt));
       return next === Infinity ? undefined : Math.max(1, next - clock.monotonic());
     },
-    clear() {
-      byTask.clear();
-      settledAt.clear();
-    },
+    clear: () => byTask.clear(),
   };
 }
 

@@ -45,6 +45,8 @@ export interface GpuCap {
   admits(task: WaitingTask): boolean;
   /** The same for a task that is in no queue yet. */
   wouldAdmit(task: WaitingTask): boolean;
+  /** Whether it admits more of the owner's tasks than fit together, because some are stuck. */
+  isOverbooked(task: Owned): boolean;
   /** Undefined unless the cap holds the task back. */
   why(record: TaskRecord): string | undefined;
   /** Call this whenever the queues or the running tasks may differ. */
@@ -93,6 +95,11 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
       isStuck,
       hasBegun: ({ gang }) => gang !== undefined && deps.gangs.vacanciesOf(gang)?.hasBegun === true,
     });
+  function firstAdmitted(owner: string): readonly WaitingTask[] {
+    const first = admitted.get(owner) ?? admittedOf(owner, lists());
+    admitted.set(owner, first);
+    return first;
+  }
   deps.runs.onFinish((id) => {
     const spec = deps.replica.live(id)?.working.decided.spec;
     if (spec && applies(spec)) leftAt = clock.monotonic();
@@ -104,9 +111,12 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     admits(task) {
       const { owner, needs } = task;
       if (!applies(needs)) return true;
-      const first = admitted.get(owner) ?? admittedOf(owner, lists());
-      admitted.set(owner, first);
-      return first.some((each) => planId(each) === planId(task));
+      return firstAdmitted(owner).some((each) => planId(each) === planId(task));
+    },
+    isOverbooked({ owner, needs }) {
+      if (!applies(needs)) return false;
+      const wanted = firstAdmitted(owner).reduce((sum, each) => sum + amountOf(deps, each), 0);
+      return wanted > gpusLeftFor(deps, owner);
     },
     wouldAdmit: (task) =>
       !applies(task.needs) || admittedOf(task.owner, [...lists(), [task]]).includes(task),

@@ -32,6 +32,7 @@ import type { FairShare } from "./fair-share.ts";
 import type { GpuCap } from "./gpu-cap.ts";
 import { announcedKeeps, type HostsDeps, liveHosts } from "./hosts.ts";
 import { watchRush } from "./rush.ts";
+import { createSettling, type Settling } from "./settling.ts";
 import { hasLargeFiles, staysAtOrigin, type TermsDeps, termsOf } from "./terms.ts";
 
 export interface PlannerDeps extends HostsDeps, TermsDeps {
@@ -52,7 +53,7 @@ export interface Planner {
   invalidate(): void;
   /** The tasks that plans and picks pass over. The planner itself notices starts and ends. */
   readonly setAside: Pick<SetAside, "has" | "wake" | "clear">;
-  /** This node's part of the plan. */
+  /** This node's part of the plan, as far as it may act on it now. */
   ownStarts(): readonly Start[];
   /**
    * Which tasks of the queue this node's own slots may take: those listed, or any in the order of
@@ -70,7 +71,7 @@ export interface Planner {
   wouldStart(tasks: readonly WaitingTask[]): ReadonlySet<WaitingTask>;
   /** Whether this node's part may change because the task's record has changed. */
   dependsOn(id: TaskId): boolean;
-  /** Milliseconds until this node may have to step in for another. */
+  /** Milliseconds until this node may act on a start, or have to step in for another. */
   nextIn(): number | undefined;
   /** Tells the peers if this node keeps room for another task than they were told. */
   announce(): void;
@@ -85,6 +86,7 @@ interface State {
   /** Whether this node would run such a task in its own slots, if it were idle. */
   readonly runsHere: (needs: Needs) => boolean;
   readonly expectations: Expectations;
+  readonly settling: Settling;
   readonly isRush: (needs: Needs) => boolean;
   /** When each task was first planned (monotonic). */
   readonly seenAt: WeakMap<WaitingTask, number>;
@@ -114,6 +116,7 @@ export function createPlanner(
     queues,
     runsHere,
     expectations,
+    settling: createSettling(deps),
     isRush: watchRush(ports.clock, deps.replica),
     seenAt: new WeakMap(),
     setAside: createSetAside(),
@@ -128,13 +131,10 @@ export function createPlanner(
     [state.plan, state.own, state.hasSkips] = [noPlan, undefined, false];
     state.setAside.clear();
     expectations.clear();
+    state.settling.clear();
     workers.ledger.hold({});
   }
-  deps.replica.onReplaced((record, before) => {
-    const { resources } = record.decided.spec;
-    if (resources && (isClaimed(record) || isClaimed(before)))
-      state.setAside.wake(Object.keys(resources));
-  });
+  deps.replica.onReplaced((record, before) => noteChange(state, record, before));
   return {
     invalidate() {
       state.own = undefined;
@@ -156,7 +156,7 @@ export function createPlanner(
     dependsOn: (id) =>
       state.plan.starts.some(({ node }) => node !== options.nodeId) ||
       [...state.plan.keeps.values()].some(({ task }) => task.id === id),
-    nextIn: () => state.own && expectations.nextIn(),
+    nextIn: () => state.own && Math.min(expectations.nextIn() ?? Infinity, state.settling.nextIn()),
     announce() {
       const { heldFor } = workers.ledger.room();
       if (sameData(heldFor, state.announced)) return;
@@ -170,6 +170,13 @@ export function createPlanner(
       state.announced !== undefined,
     clear,
   };
+}
+
+function noteChange(state: State, record: TaskRecord, before: TaskRecord | undefined): void {
+  const { resources } = record.decided.spec;
+  if (isClaimed(record)) state.expectations.forget(record.id);
+  if (resources && (isClaimed(record) || isClaimed(before)))
+    state.setAside.wake(Object.keys(resources));
 }
 
 function isClaimed(record: TaskRecord | undefined): boolean {
@@ -199,7 +206,7 @@ function ownStarts(state: State): readonly Start[] {
     ...(keep && keepsLastSlot(keep, input.hosts[0]) && { isSlotHeld: true }),
   });
   state.plan = plan;
-  state.own = plan.starts.filter(({ node }) => node === options.nodeId);
+  state.own = state.settling.due(plan.starts.filter(({ node }) => node === options.nodeId));
   return state.own;
 }
 
@@ -274,7 +281,7 @@ function choiceIn(state: State, queue: Queue): readonly WaitingTask[] | "by-rank
   if (queue.front[0]?.gang !== undefined) return membersFor(state, queue);
   const byRank = goesByRank(state, queue);
   if (byRank && needsOnlySlot(state, queue.needs)) return "by-rank";
-  const planned = dueStarts(state)
+  const planned = ownStarts(state)
     .filter(({ task, victims }) => victims.length === 0 && queue.front.includes(task))
     .map(({ task }) => task);
   const keptFor = state.plan.keeps.get(state.deps.options.nodeId);
@@ -284,23 +291,10 @@ function choiceIn(state: State, queue: Queue): readonly WaitingTask[] | "by-rank
   return byRank && planned.length > 0 && isFree ? "by-rank" : planned;
 }
 
-/** The first claim of a gang waits until the nodes agree, and the starts behind it wait too. */
-function dueStarts(state: State): readonly Start[] {
-  const { gangs, members } = state.deps;
-  const starts = ownStarts(state);
-  const isEarly = ({ task: { gang }, isReady }: Start): boolean =>
-    gang !== undefined &&
-    isReady &&
-    !state.expectations.isSettled(gang) &&
-    !gangs.vacanciesOf(gang)?.hasBegun;
-  const count = members.isAlone() ? -1 : starts.findIndex(isEarly);
-  return count < 0 ? starts : starts.slice(0, count);
-}
-
 /** The planned nodes of a gang take its open ranks in the order of their ids. */
 function membersFor(state: State, { front }: Queue): readonly WaitingTask[] {
   const { gangs, options } = state.deps;
-  return dueStarts(state).flatMap(({ task: { gang }, isReady }) => {
+  return ownStarts(state).flatMap(({ task: { gang }, isReady }) => {
     if (gang === undefined || !isReady) return [];
     const index = state.plan.starts.filter(
       ({ task, node }) => task.gang === gang && node < options.nodeId,
