@@ -64,21 +64,37 @@ export function competesFor({ scarce }: KeptRoom, { needs }: Claimant): boolean 
 /** Orders nodes by when they are likely to have room, and drops those that never will. */
 export function soonestFirst<Site extends { readonly host: Host }>(
   sites: readonly Site[],
+  estimate: typeof likelyRoomAt,
   task: Claimant,
   now: number,
 ): readonly Site[] {
   // A task that lines up has only one node, and the estimate is costly.
   if (sites.length === 1) return sites.filter(({ host }) => fits(hostWith(host, []), task.needs));
   return sites
-    .map((site) => ({ site, at: likelyRoomAt(site.host, task, now) }))
+    .map((site) => ({ site, at: estimate(site.host, task, now) }))
     .filter(({ at }) => at !== undefined)
     .toSorted((a, b) => compareData(a.at, b.at) || compareData(a.site.host.id, b.site.host.id))
     .map(({ site }) => site);
 }
 
 /** When the node is likely to have room. Undefined if it never will. */
-function likelyRoomAt(host: Host, task: Claimant, now: number): number | undefined {
+export function likelyRoomAt(host: Host, task: Claimant, now: number): number | undefined {
   return roomAt(host, task, (each) => likelyEndOf(each, now));
+}
+
+/**
+ * Like `likelyRoomAt`, but the wait counts once for each attempt in the way, up to their timeouts.
+ * Any one of them may run longer, while the resources of the others stay idle.
+ */
+export function cautiousRoomAt(host: Host, task: Claimant, now: number): number | undefined {
+  const leavesAt = leavingTimes(task, (each) => likelyEndOf(each, now));
+  const ending = firstToEnd(host, task, leavesAt);
+  if (ending === undefined) return undefined;
+  const lacking = namesWith("later", task.needs, host.room);
+  const inTheWay = ending.filter((each) => leavesAt(each) > now && holdsAny(each, lacking));
+  const waitMs = Math.max(now, ...ending.map(leavesAt)) - now;
+  const latest = roomAt(host, task, (each) => timeoutAt(each, now)) ?? Infinity;
+  return Math.min(now + waitMs * Math.max(1, inTheWay.length), latest);
 }
 
 /** Age says little about a young attempt, so a part of its timeout counts too. */
@@ -180,8 +196,13 @@ function timeoutAt({ startedAt, limit }: Occupant, startsAt: number): number {
 
 type EndOf = (occupant: Occupant) => number;
 
+/** An attempt leaves when it ends, or when the task may stop it. */
+function leavingTimes(task: Claimant, endOf: EndOf): EndOf {
+  return (each) => Math.min(makesWayAt(task, each), endOf(each));
+}
+
 function roomAt(host: Host, task: Claimant, endOf: EndOf): number | undefined {
-  const leavesAt: EndOf = (each) => Math.min(makesWayAt(task, each), endOf(each));
+  const leavesAt = leavingTimes(task, endOf);
   const ending = firstToEnd(host, task, leavesAt);
   return ending && Math.max(0, ...ending.map(leavesAt));
 }
@@ -205,8 +226,10 @@ function needsSlot({ occupants }: Host, task: Claimant, lacking: readonly string
   // A single task takes the next free slot. A gang may have to wait for its other nodes.
   if (lacking.length === 0) return gang !== undefined;
   return occupants.some(
-    ({ slots, reserved }) =>
-      !(slots && suits(slots, needs)) &&
-      lacking.some((name) => amountOf(reserved.amounts, name) > 0),
+    (each) => !(each.slots && suits(each.slots, needs)) && holdsAny(each, lacking),
   );
+}
+
+function holdsAny({ reserved }: Occupant, names: readonly string[]): boolean {
+  return names.some((name) => amountOf(reserved.amounts, name) > 0);
 }

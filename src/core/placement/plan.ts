@@ -19,10 +19,12 @@ import {
   withStopping,
 } from "./host.ts";
 import {
+  cautiousRoomAt,
   competesFor,
   isKeptFrom,
   keepRoom,
   type KeptRoom,
+  likelyRoomAt,
   soonestFirst,
   untilLast,
 } from "./kept-room.ts";
@@ -317,17 +319,14 @@ function chooseKeepers(
   const sites = sitesToKeep(task, open).filter(
     (site) => isStanding(site) || !task.skips?.(site.host.id, "keep"),
   );
-  const tiers = [
-    (site: Site) => hasPlace(site),
-    (site: Site) => !hasPlace(site) && isStanding(site),
-    (site: Site) => !hasPlace(site) && !isStanding(site),
+  const busy = sites.filter((site) => !hasPlace(site));
+  const chosen = [
+    ...soonestFirst(sites.filter(hasPlace), likelyRoomAt, task, input.now),
+    // Nodes of all releases must agree on which of two announcements stands.
+    ...soonestFirst(busy.filter(isStanding), likelyRoomAt, task, input.now),
   ];
-  const chosen: Site[] = [];
-  for (const isInTier of tiers) {
-    if (chosen.length < count)
-      chosen.push(...soonestFirst(sites.filter(isInTier), task, input.now));
-  }
-  return chosen.slice(0, count);
+  const others = chosen.length < count ? busy.filter((site) => !isStanding(site)) : [];
+  return [...chosen, ...soonestFirst(others, cautiousRoomAt, task, input.now)].slice(0, count);
 }
 
 function keepFor(draft: Draft, task: Candidate, sites: readonly Site[]): void {
