@@ -125,13 +125,11 @@ function initialState(shape: Shape): State {
 function submit({ entries, queues, now }: State, job: Job): void {
   // Ids order the jobs that are submitted at the same time.
   const id = String(entries.size).padStart(9, "0") as TaskId;
-  const isGang = job.nodes > 1;
   const needs = {
     type: "job",
     tags: [],
     resources: { gpus: job.gpus },
     ...(job.isPreemptible && { preemptible: true }),
-    ...(isGang && { requires: ["gangs"] }),
   };
   const task = {
     id,
@@ -139,7 +137,7 @@ function submit({ entries, queues, now }: State, job: Job): void {
     createdAt: now,
     owner: job.owner,
     needs,
-    ...(isGang && { gang: id }),
+    ...(job.nodes > 1 && { gang: id, gangSize: job.nodes }),
     ...timeoutClassOf(job.timeoutMs),
   };
   entries.set(id, { job, task, leftMs: job.runMs, endsAt: Infinity, nodes: [] });
@@ -161,8 +159,8 @@ function plan(state: State): readonly Start[] | undefined {
     now,
   });
   state.keeps = keeps;
-  const byTask = Map.groupBy(starts, ({ task }) => task);
-  return [...byTask].find(([task, places]) => places.length === jobOf(task).nodes)?.[1];
+  const [first] = starts;
+  return first && starts.filter(({ task }) => task === first.task);
 }
 
 function start(state: State, starts: readonly Start[]): void {
@@ -226,8 +224,7 @@ function countWastedGpus({ hosts, queues, entries }: State): { idle: number; usa
     for (const { id } of front) {
       const { gpus, nodes } = lookUp(entries, id).job;
       const fitting = spare.filter((node) => node.gpus >= gpus);
-      if (fitting.length === 0) break;
-      if (fitting.length < nodes) continue;
+      if (fitting.length < nodes) break;
       for (const node of fitting.slice(0, nodes)) node.gpus -= gpus;
       usable += gpus * nodes;
     }

@@ -33,35 +33,43 @@ async function runOnEngines(jobs: readonly Job[]): Promise<readonly Wait[]> {
   const cluster = await startVirtualCluster(Object.fromEntries(names.map((name) => [name, node])));
   const submissions = [];
   let now = 0;
-  for (const [index, { submittedMs, runMs, gpus, owner, timeoutMs }] of jobs.entries()) {
+  for (const [index, { submittedMs, runMs, gpus, nodes, owner, timeoutMs }] of jobs.entries()) {
     await cluster.pass(submittedMs - now);
     now = submittedMs;
     const environment = environmentOf(runMs, [0], false);
     const task = { type: "plain", environment, tags: [], files: [], resources: { gpus } };
+    const gang = nodes > 1 ? nodes : undefined;
     // Waiting for the answer would delay the rest of the trace.
     const origin = cluster.machines[names[index % names.length]];
     submissions.push(
-      origin.ask((control) => control.submit({ ...task, owner, timeoutMs }, "test")),
+      origin.ask((control) => control.submit({ ...task, gang, owner, timeoutMs }, "test")),
     );
   }
-  await cluster.pass(1_000);
+  // A gang waits longer than `until` does.
+  await cluster.pass(120_000);
   const waits = [];
   for (const [index, { task }] of (await Promise.all(submissions)).entries()) {
     const startedAt = await cluster.until(`job ${index} starts`, async () => {
-      const found = await cluster.ask("rabbit", (control) => control.find(task.id));
-      return found.startedAt ?? false;
+      const found = await cluster.ask("rabbit", async (control) => {
+        if (jobs[index].nodes === 1) return control.find(task.id);
+        // A gang's own start is that of its group, which does not wait.
+        return (await control.list({ parent: task.id }, { limit: 1, offset: 0 }))[0];
+      });
+      return found?.startedAt ?? false;
     });
     waits.push({ job: jobs[index], waitMs: Date.parse(startedAt) - Date.parse(task.createdAt) });
   }
   return waits;
 }
 
-const meanWaitOf = (waits: readonly Wait[], gpus: number): number =>
-  mean(waits.filter(({ job }) => job.gpus === gpus).map(({ waitMs }) => waitMs));
+const kindOf = ({ gpus, nodes }: Job): string => (nodes > 1 ? "gang" : `gpus=${gpus}`);
+
+const meanWaitOf = (waits: readonly Wait[], kind: string): number =>
+  mean(waits.filter(({ job }) => kindOf(job) === kind).map(({ waitMs }) => waitMs));
 
 it("makes the jobs of a trace wait about as long as in its replay", async () => {
   // The engines' jobs save no checkpoints, so a preempted one would take longer than in the replay.
-  const ordinary = seededJobs(230, shape).filter((job) => !job.isPreemptible && job.nodes === 1);
+  const ordinary = seededJobs(200, shape).filter((job) => !job.isPreemptible);
   const jobs = spedUp(ordinary.map(withTimeout));
   const planned = replay(jobs, shape).waits;
   const actual = await runOnEngines(jobs);
@@ -72,8 +80,8 @@ it("makes the jobs of a trace wait about as long as in its replay", async () => 
     ({ job, waitMs }) => Math.abs(waitMs - plannedMs.get(job)) > 1_500,
   );
   expect(differing.length).toBeLessThan(0.1 * jobs.length);
-  for (const gpus of [1, 2, 4]) {
-    const ratio = meanWaitOf(actual, gpus) / meanWaitOf(planned, gpus);
-    expect(Math.abs(ratio - 1), `jobs of ${gpus} GPUs`).toBeLessThan(0.15);
+  for (const kind of ["gpus=1", "gpus=2", "gpus=4", "gang"]) {
+    const ratio = meanWaitOf(actual, kind) / meanWaitOf(planned, kind);
+    expect(Math.abs(ratio - 1), kind).toBeLessThan(0.15);
   }
 });
