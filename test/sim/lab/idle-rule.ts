@@ -170,8 +170,12 @@ function startsAt(moment: Moment, machine: Machine, job: Job): number {
   return Math.max(roomAt(moment, machine, job), times[sizeOf(job) - 1]);
 }
 
-function roomAt({ now, running }: Moment, machine: Machine, job: Job): number {
-  const deadlineOf = ({ job: other, run }: Command): number => run.startedAt + other.timeoutMs;
+function roomAt({ ledger, now, running }: Moment, machine: Machine, job: Job): number {
+  function deadlineOf({ job: other, run }: Command): number {
+    const makesWay = other.isPreemptible && !(job.isPreemptible && job.owner === other.owner);
+    const overdueMs = (makesWay ? ledger.timeoutMsMax : undefined) ?? Infinity;
+    return Math.max(now, run.startedAt + Math.min(other.timeoutMs, overdueMs));
+  }
   const staying = running.filter(
     ({ job: other, run }) => run.machine === machine && !mayPreempt(job, other),
   );

@@ -1,6 +1,7 @@
 // The mode `lab`. @see docs/simulation.md#a-gpu-lab
 
 import type { Capacity } from "../../../src/core/resources/room.ts";
+import type { Control } from "../../../src/ports/control/control.ts";
 import { type Chance, createChance } from "../../support/chance.ts";
 import type { Machine } from "../host/machine.ts";
 import { Finding } from "../judge/finding.ts";
@@ -16,6 +17,7 @@ import {
   drawWish,
   isWaiting,
   type Job,
+  owners,
   smallWish,
   submissionOf,
   wholeCard,
@@ -27,6 +29,8 @@ import { createVictimRule } from "./victim-rule.ts";
 interface Lab extends Ledger {
   readonly scene: Scene;
   readonly client: Client;
+  /** By owner. With `timeout_max`, they submit their preemptible tasks as people whom it binds. */
+  readonly tokens: Map<string, string>;
 }
 
 /** Lets a moment pass, and applies the rules. Returns false once something is found. */
@@ -44,12 +48,25 @@ export function createLab(seed: number, isTraced: boolean): Lab {
     Array.from({ length: machines }, (_, index) => [`n${index + 1}`, drawCapacity(chance, index)]),
   );
   const gpusPerOwner = chance.pick([undefined, 3, 4, 6]);
-  const plan = { machines, slots: chance.pick([4, 8, 8]), capacities, gpusPerOwner };
+  const timeoutMsMax = seed % 3 === 0 ? 10_000 : undefined;
+  const plan = { machines, slots: chance.pick([4, 8, 8]), capacities, gpusPerOwner, timeoutMsMax };
   const scene = createScene(seed, isTraced, plan);
   const { world } = scene;
   const cap = (gpusPerOwner ?? Infinity) * wholeCard;
   world.trace.note("", "lab", () => JSON.stringify(plan));
-  return { world, scene, client: createClient(world), cap, jobs: new Map(), disturbedAt: 0 };
+  const ledger = { world, cap, timeoutMsMax, jobs: new Map(), disturbedAt: 0 };
+  return { ...ledger, scene, client: createClient(world), tokens: new Map() };
+}
+
+async function createTokens({ scene, world, tokens }: Lab): Promise<void> {
+  for (const user of owners) {
+    const request = { name: user, scope: "submit", user } as const;
+    const { token } = await scene.ask(world.machines[0], (control) =>
+      control.createAccessToken(request, "local"),
+    );
+    tokens.set(user, token);
+  }
+  await scene.pass(2_000);
 }
 
 function drawCapacity(chance: Chance, index: number): Capacity {
@@ -62,6 +79,7 @@ function drawCapacity(chance: Chance, index: number): Capacity {
 export async function runLab(lab: Lab): Promise<void> {
   const { judge } = lab.world;
   await begin(lab.scene);
+  if (lab.timeoutMsMax !== undefined) await createTokens(lab);
   const step = createStep(lab);
   await mix(lab, step);
   await drain(lab, step);
@@ -81,9 +99,16 @@ function createStep(lab: Lab): Step {
       judge.hold("in a lab", () => capFault(lab, command));
       countPasses(lab, command);
     }
+    if (lab.timeoutMsMax !== undefined) cancelHopeless(lab);
     for (const rule of rules) report(lab, rule());
     return judge.finding() === undefined;
   };
+}
+
+/** Jobs save no checkpoints, so long ones would take turns of `timeout_max` without end. */
+function cancelHopeless(lab: Lab): void {
+  for (const job of waitingJobs(lab))
+    if (job.isPreemptible && job.runs.length >= 3) cancel(lab, job);
 }
 
 function report({ world }: Lab, fault: string | undefined): void {
@@ -197,10 +222,13 @@ function submit(lab: Lab, wish: Wish): Job {
   const job: Job = { ...wish, order, submittedAt: timeline.now(), runs: [] };
   lab.jobs.set(order, job);
   const submission = submissionOf(wish, order);
+  const token = wish.isPreemptible ? lab.tokens.get(wish.owner) : undefined;
+  const callerOf = (control: Control) =>
+    token === undefined ? control : control.actingAs(control.bearerOf(token), control);
   lab.client.ask(
     anyServing(lab),
     ["submit", order],
-    (control) => control.submit(submission, "user"),
+    (control) => callerOf(control).submit(submission, "user"),
     ({ task }, question) => {
       job.id = task.id;
       const { machine } = question;

@@ -9,6 +9,8 @@ export interface Ledger {
   readonly world: World;
   /** `gpus_per_owner` in thousandths, or Infinity. */
   readonly cap: number;
+  /** It binds only the preemptible tasks. */
+  readonly timeoutMsMax: number | undefined;
   /** By their order. */
   readonly jobs: Map<string, Job>;
   /** The last virtual time at which some daemon did not serve. */

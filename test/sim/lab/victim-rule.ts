@@ -21,6 +21,8 @@ export function createVictimRule(ledger: Ledger): () => string | undefined {
     const since = run.endedAt - decisionMs;
     if (job.runs.some(({ startedAt }) => startedAt > since)) {
       trace.count("", `a ${job.gang ? "gang" : "task"} starts after its preemption`);
+      if (job.isPreemptible || job.priority < victim.priority)
+        trace.count("", "a job starts in the place of an overdue one");
       return undefined;
     }
     const excuse = excuseOf(ledger, job, since);
