@@ -11,6 +11,17 @@ export const labBugs: Bugs = {
       { file: plan, text: "const keep = { ...room, until };", fault: "const keep = room;" },
     ],
   },
+  "gang-room-closed": {
+    what: "preemptible tasks do not use the room that is kept for a gang (F116)",
+    mode: "lab",
+    changes: [
+      {
+        file: "src/core/placement/kept-room.ts",
+        text: "if (kept.canPreempt && mayPreempt(",
+        fault: "if (!kept.task.gang && kept.canPreempt && mayPreempt(",
+      },
+    ],
+  },
   "gang-preempts-early": {
     what: "a gang stops preemptible tasks before it has all its places (F117)",
     mode: "lab",
