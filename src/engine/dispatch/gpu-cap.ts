@@ -68,6 +68,8 @@ export interface GpuCap {
 }
 
 const pauseMs = 250;
+/** Another node may be claiming the task that is overtaken, and a disk can make that slow. */
+const overtakingPauseMs = 1_000;
 const writeMs = 10;
 const settleMs = 2_000;
 const stuckAfterMs = 3_000;
@@ -105,7 +107,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     if (spec && applies(spec)) leftAt = clock.monotonic();
   });
   const cap: GpuCap = {
-    ...createPauses(deps, applies),
+    ...createPauses(deps, applies, lists),
     applies,
     isReached: (task) => applies(task.needs) && isOver(deps, task),
     admits(task) {
@@ -143,6 +145,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
 function createPauses(
   { ports: { clock }, members, session, replica }: CapDeps,
   applies: GpuCap["applies"],
+  lists: Queued["lists"],
 ): Pick<GpuCap, "pause" | "queued" | "withdrawn" | "isPaused" | "takeRetryMs"> {
   const [ofOwners, ofTasks] = [new Map<string, number>(), new WeakMap<WaitingTask, number>()];
   const isContested = (needs: Needs): boolean => applies(needs) && !members.isAlone();
@@ -161,7 +164,11 @@ function createPauses(
       if (isContested(needs)) ofOwners.set(owner, clock.monotonic() + pauseMs);
     },
     queued(task) {
-      if (isContested(task.needs)) ofTasks.set(task, clock.monotonic() + pauseMs);
+      if (!isContested(task.needs)) return;
+      const isOvertaking = lists()
+        .map((list) => list.at(-1))
+        .some((last) => last?.owner === task.owner && last.priority < task.priority);
+      ofTasks.set(task, clock.monotonic() + (isOvertaking ? overtakingPauseMs : pauseMs));
     },
     withdrawn(id) {
       const task = replica.live(id);
