@@ -1,20 +1,20 @@
 import type { Bugs } from "./bug.ts";
 
 const file = "src/core/placement/plan.ts";
-const keepingNodes = "return chosen.slice(0, count);";
+const keepingNodes = "input.now)].slice(0, count)";
 
 /** Flaws that leave machines idle, let a large task starve, or choose the wrong machine. */
 export const placementBugs: Bugs = {
   "all-keep-room": {
     what: "every node keeps room for a large task (F98)",
     changes: [
-      { file, text: keepingNodes, fault: "return chosen;" },
+      { file, text: keepingNodes, fault: "input.now)]" },
       { file, text: "chosen.length < count", fault: "true" },
     ],
   },
   "no-room-kept": {
     what: "no node keeps room for a large task (F99)",
-    changes: [{ file, text: keepingNodes, fault: "return [];" }],
+    changes: [{ file, text: keepingNodes, fault: "input.now)].slice(0, 0)" }],
   },
   "kept-room-moves": {
     what: "each plan chooses the keeping node anew (F100)",
