@@ -106,6 +106,8 @@ export function drawHabits(chance: Chance) {
     pool: chance.pick([0, 0, 0.3]),
     tag: chance.pick([0, 0.25]),
     timeout: chance.pick([0.2, 0.7, 1]),
+    backlog: chance.pick([2, 4, 8]),
+    restartRate: chance.pick([0, 0.01, 0.02]),
   };
 }
 

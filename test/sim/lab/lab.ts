@@ -15,6 +15,7 @@ import {
   describeJob,
   drawHabits,
   drawWish,
+  type Habits,
   isWaiting,
   type Job,
   owners,
@@ -29,6 +30,7 @@ import { createVictimRule } from "./victim-rule.ts";
 interface Lab extends Ledger {
   readonly scene: Scene;
   readonly client: Client;
+  readonly habits: Habits;
   /** By owner. With `timeout_max`, they submit their preemptible tasks as people whom it binds. */
   readonly tokens: Map<string, string>;
 }
@@ -42,6 +44,7 @@ const mixMs = 90_000;
 const streamMs = 16_000;
 
 export function createLab(seed: number, isTraced: boolean): Lab {
+  // Drawn apart, so that a change of the engine's timing leaves each seed its kind of lab.
   const chance = createChance(-seed);
   const machines = chance.pick([3, 3, 3, 4, 5]);
   const capacities = Object.fromEntries(
@@ -55,7 +58,13 @@ export function createLab(seed: number, isTraced: boolean): Lab {
   const cap = (gpusPerOwner ?? Infinity) * wholeCard;
   world.trace.note("", "lab", () => JSON.stringify(plan));
   const ledger = { world, cap, timeoutMsMax, jobs: new Map(), disturbedAt: 0 };
-  return { ...ledger, scene, client: createClient(world), tokens: new Map() };
+  return {
+    ...ledger,
+    scene,
+    habits: drawHabits(chance),
+    client: createClient(world),
+    tokens: new Map(),
+  };
 }
 
 async function createTokens({ scene, world, tokens }: Lab): Promise<void> {
@@ -118,9 +127,8 @@ function report({ world }: Lab, fault: string | undefined): void {
 /** A short backlog leaves few excuses for an idle card. */
 async function mix(lab: Lab, step: Step): Promise<void> {
   const { chance, machines, timeline } = lab.world;
-  const habits = drawHabits(chance);
-  const backlog = chance.pick([2, 4, 8]);
-  const restartRate = chance.pick([0, 0.01, 0.02]);
+  const { habits } = lab;
+  const { backlog, restartRate } = habits;
   const end = timeline.now() + mixMs;
   while (timeline.now() < end && (await step())) {
     const waiting = waitingJobs(lab);

@@ -187,7 +187,9 @@ it("lists a pool's waiting tasks in turns", async () => {
 
 it("remembers the turns of only the most recent owners", () => {
   const replica = { onReplaced() {}, rows: { bucket: () => [] } };
-  const fairShare = createFairShare({ options: {}, replica, workers: { groups: () => [] } });
+  const members = { onChange() {} };
+  const workers = { groups: () => [] };
+  const fairShare = createFairShare({ options: {}, replica, members, workers });
   for (let number = 0; number < 5_000; number += 1) {
     fairShare.tookTurn(`token-${number}`, "gpus");
     if (number % 100 === 0) fairShare.tookTurn("regular", "gpus");
