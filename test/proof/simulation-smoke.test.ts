@@ -23,7 +23,8 @@ it.each([
   // A temporary node joins in none of the seeds 101 to 103.
   { mode: "directories", seeds: "3", first: "9" },
   { mode: "disasters", seeds: "3" },
-  { mode: "lab", seeds: "3", first: "105" },
+  // The seeds 160 and 162 have a cap, restarts, priorities and preemptible tasks.
+  { mode: "lab", seeds: "3", first: "160" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, first = "101" }) => {
   // Each worker takes about as long to load and warm up as five seeds.
   const flags = ["--seed", first, "--seeds", seeds, "--workers", "1"];
