@@ -21,7 +21,7 @@ type Tasks = readonly WaitingTask[];
 
 /** The waiting tasks that cannot start on any node. Each stands for the rest of its queue. */
 export interface SetAside {
-  /** False for all tasks from when one is woken until the next plan, which may move kept room. */
+  /** False for all tasks until the next plan, if that may move room which some of them lack. */
   has(task: WaitingTask): boolean;
   /** The tasks of a queue that a plan needs. `admitted` returns those that the cap allows. */
   select(head: WaitingTask | undefined, admitted: () => Tasks): Tasks;
@@ -86,7 +86,10 @@ function wake(state: State, name: string): void {
     for (const [task, { names }] of shortages) {
       if (!names.includes(name)) continue;
       shortages.delete(task);
-      state.hasWoken = true;
+      // Its kept room may move, which matters only to the tasks that lack some of that.
+      state.hasWoken ||= Object.keys(task.needs.resources ?? {}).some((each) =>
+        state.lacking.has(each),
+      );
     }
   }
 }

@@ -42,8 +42,17 @@ export function hasOwnSecrets({ requires }: Needs): boolean {
   return requires?.includes(taskSecretsFeature) === true;
 }
 
+/** Each plan asks for the keys of all waiting tasks, several times. */
+const knownKeys = new WeakMap<Needs, string>();
+
 /** Equal needs give equal keys. Tasks with the same key share a ready queue. */
 export function needsKey(needs: Needs): string {
+  let key = knownKeys.get(needs);
+  if (key === undefined) knownKeys.set(needs, (key = computeKey(needs)));
+  return key;
+}
+
+function computeKey(needs: Needs): string {
   return JSON.stringify([
     needs.type,
     needs.fileVersion,

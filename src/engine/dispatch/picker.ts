@@ -157,8 +157,9 @@ function beginBatch(state: State): void {
   });
 }
 
-function isFirstInQueue({ waiting }: State, task: WaitingTask): boolean {
-  return waiting.queues.queueOf(task)?.front[0] === task;
+function mayChangePlan({ waiting, planner }: State, task: WaitingTask): boolean {
+  const queue = waiting.queues.queueOf(task);
+  return queue?.front[0] === task && !planner.needsNoPlan(queue);
 }
 
 function mayClaim({ session, members }: PickerDeps): boolean {
@@ -185,7 +186,7 @@ function pick(state: State): void {
   const isNew = (head: WaitingTask): boolean => !planner.setAside.has(head);
   if (deps.session.gpuUse && awaitsOwnGpus(state, isNew)) deps.session.gpuUse.watch();
   // Such a task may change what is kept, and plain tasks take slots without a plan.
-  if (arrivals.some((task) => isFirstInQueue(state, task))) planner.ownStarts();
+  if (arrivals.some((task) => mayChangePlan(state, task))) planner.ownStarts();
   while (pickOnce(state));
   pickAhead(state);
   const waits = [claimOrder.nextIn(), planner.nextIn(), deps.gpuCap.takeRetryMs()];
@@ -264,7 +265,8 @@ function nextFor(state: State, group: SlotGroup): WaitingTask | undefined {
   const { deps, planner, claimOrder } = state;
   let choice: ReturnType<Planner["choiceIn"]> = [];
   function accepts(needs: Needs, head: WaitingTask, queue: Queue): boolean {
-    if (needsKeeper(group) && planner.setAside.has(head)) return false;
+    const isPlanned = needsKeeper(group) || needs.driver === undefined;
+    if (isPlanned && planner.setAside.has(head)) return false;
     if (!canStart(state, group, needs, head.priority)) return false;
     choice = needsKeeper(group) ? planner.choiceIn(queue) : "by-rank";
     return choice === "by-rank" || choice.length > 0;

@@ -23,7 +23,7 @@ import type { TaskRecord } from "../../core/record/record.ts";
 import { amountOf, type Resources } from "../../core/resources/resources.ts";
 import { holdFor, type Keeping } from "../../core/resources/room.ts";
 import type { Needs } from "../../core/spec/needs.ts";
-import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import { gpusLeftFor } from "../membership/gpu-cap.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { StartGate } from "../query/start-gate.ts";
@@ -31,9 +31,9 @@ import { createExpectations, type Expectations } from "./expectations.ts";
 import type { FairShare } from "./fair-share.ts";
 import type { GpuCap } from "./gpu-cap.ts";
 import { announcedKeeps, type HostsDeps, liveHosts } from "./hosts.ts";
-import { watchRush } from "./rush.ts";
 import { createSettling, type Settling } from "./settling.ts";
 import { hasLargeFiles, staysAtOrigin, type TermsDeps, termsOf } from "./terms.ts";
+import { createWithoutPlan, type WithoutPlan } from "./without-plan.ts";
 
 export interface PlannerDeps extends HostsDeps, TermsDeps {
   readonly startGate: StartGate;
@@ -60,6 +60,8 @@ export interface Planner {
    * its rank.
    */
   choiceIn(queue: Queue): readonly WaitingTask[] | "by-rank";
+  /** Whether the first task of the queue can start here, and cannot change the plan. */
+  needsNoPlan(queue: Queue): boolean;
   /** Whether a new task, behind all waiting ones, would start here at once. */
   takesNew(needs: Needs, spec?: TaskSpec): boolean;
   /**
@@ -87,22 +89,21 @@ interface State {
   readonly runsHere: (needs: Needs) => boolean;
   readonly expectations: Expectations;
   readonly settling: Settling;
-  readonly isRush: (needs: Needs) => boolean;
+  readonly withoutPlan: WithoutPlan;
   /** When each task was first planned (monotonic). */
   readonly seenAt: WeakMap<WaitingTask, number>;
   readonly setAside: SetAside;
   /** What this node's attempts had reserved at the last look. */
   used: Resources;
-  plan: Pick<Plan, "starts" | "keeps">;
+  plan: Pick<Plan, "starts" | "keeps" | "lines">;
   /** Undefined while the plan is out of date. */
   own: readonly Start[] | undefined;
   /** The plan ruled out a node for some task, which may be for a limited time. */
   hasSkips: boolean;
   announced: Keeping | undefined;
-  slots: { readonly count: number; readonly version: number } | undefined;
 }
 
-const noPlan: State["plan"] = { starts: [], keeps: new Map() };
+const noPlan: State["plan"] = { starts: [], keeps: new Map(), lines: new Map() };
 
 export function createPlanner(
   deps: PlannerDeps,
@@ -111,21 +112,21 @@ export function createPlanner(
 ): Planner {
   const { ports, options, workers } = deps;
   const expectations = createExpectations(ports.clock, options.nodeId);
+  const setAside = createSetAside();
   const state: State = {
     deps,
     queues,
     runsHere,
     expectations,
     settling: createSettling(deps),
-    isRush: watchRush(ports.clock, deps.replica),
+    withoutPlan: createWithoutPlan(deps, queues, setAside),
     seenAt: new WeakMap(),
-    setAside: createSetAside(),
+    setAside,
     used: {},
     plan: noPlan,
     own: undefined,
     hasSkips: false,
     announced: undefined,
-    slots: undefined,
   };
   function clear(): void {
     [state.plan, state.own, state.hasSkips] = [noPlan, undefined, false];
@@ -145,6 +146,7 @@ export function createPlanner(
     setAside: state.setAside,
     ownStarts: () => ownStarts(state),
     choiceIn: (queue) => choiceIn(state, queue),
+    needsNoPlan: (queue) => needsNoPlan(state, queue),
     takesNew: (needs, spec) => takesNew(state, needs, spec),
     nodeForInputs: (needs, named) =>
       nodeForNew(state, needs, {
@@ -258,7 +260,7 @@ function termsOfQueued(state: State, task: WaitingTask): Terms {
     nodes: nodesFor(state, task.needs),
     waitedMs: now - since,
     passedOver: expectations.passedOver(task),
-    home: queue && goesByRank(state, queue) ? deps.options.nodeId : claimant,
+    home: queue && state.withoutPlan.goesByRank(queue) ? deps.options.nodeId : claimant,
   });
   state.hasSkips ||= terms.skips !== undefined;
   return withCapLeft(deps, task, terms);
@@ -279,8 +281,8 @@ function nodesFor({ deps, runsHere }: State, needs: Needs): readonly NodeId[] {
 
 function choiceIn(state: State, queue: Queue): readonly WaitingTask[] | "by-rank" {
   if (queue.front[0]?.gang !== undefined) return membersFor(state, queue);
-  const byRank = goesByRank(state, queue);
-  if (byRank && needsOnlySlot(state, queue.needs)) return "by-rank";
+  if (needsNoPlan(state, queue)) return "by-rank";
+  const byRank = state.withoutPlan.goesByRank(queue);
   const planned = ownStarts(state)
     .filter(({ task, victims }) => victims.length === 0 && queue.front.includes(task))
     .map(({ task }) => task);
@@ -304,35 +306,14 @@ function membersFor(state: State, { front }: Queue): readonly WaitingTask[] {
   });
 }
 
-/** Whether such a task can take a free slot without being in the way of another. */
-function needsOnlySlot({ deps, plan }: State, { resources, preemptible }: Needs): boolean {
-  const keep = plan.keeps.get(deps.options.nodeId);
-  // The slot that has just become free may be the one for which a gang has waited.
-  return resources === undefined && !preemptible && !keep?.needsSlot && !keep?.task.gang;
+function needsNoPlan(state: State, queue: Queue): boolean {
+  if (queue.front[0]?.gang !== undefined) return false;
+  const hasNoChoice = state.deps.members.isAlone() || state.withoutPlan.goesByRank(queue);
+  return hasNoChoice && isInNobodysWay(state, queue.needs);
 }
 
-/**
- * Whether the choice of a node is left to the ranks. A backlog fills every slot anyway. Only each
- * node itself knows which large files it has, and the checks of a sensor go round.
- */
-function goesByRank(state: State, { needs, front: [head], size }: Queue): boolean {
-  const { deps } = state;
-  if (head?.gang !== undefined) return false;
-  const isPlain = needs.resources === undefined;
-  if (deps.members.isAlone()) return isPlain;
-  if (state.isRush(needs) || (isPlain && size() > countSlots(state))) return true;
-  const spec = head && deps.replica.live(head.id)?.working.decided.spec;
-  return spec !== undefined && (isSensor(spec.retry) || (isPlain && hasLargeFiles(deps, spec)));
-}
-
-function countSlots(state: State): number {
-  const { members, workers } = state.deps;
-  const version = members.version();
-  if (state.slots?.version !== version) {
-    const groups = members.others().flatMap((node) => members.find(node)?.member.groups ?? []);
-    state.slots = { version, count: groups.reduce((sum, { slots }) => sum + slots, 0) };
-  }
-  return state.slots.count + workers.total();
+function isInNobodysWay({ deps, plan, withoutPlan }: State, needs: Needs): boolean {
+  return withoutPlan.isInNobodysWay(needs, plan.lines.get(deps.options.nodeId) ?? []);
 }
 
 function takesNew(state: State, needs: Needs, spec: TaskSpec | undefined): boolean {
@@ -342,10 +323,10 @@ function takesNew(state: State, needs: Needs, spec: TaskSpec | undefined): boole
   const prefersSelf = !needsGpus(needs) || (spec !== undefined && hasLargeFiles(deps, spec));
   const stays =
     members.isAlone() ||
-    state.isRush(needs) ||
+    state.withoutPlan.isRush(needs) ||
     (!needsGpus(needs) && workers.free() === workers.total()) ||
     (spec !== undefined && staysAtOrigin(deps, spec));
-  if (stays && (state.queues.size() === 0 || needsOnlySlot(state, needs))) return true;
+  if (stays && (state.queues.size() === 0 || isInNobodysWay(state, needs))) return true;
   const nodes = stays ? [self] : nodesFor(state, needs);
   return nodeForNew(state, needs, { nodes, preferred: prefersSelf ? self : undefined }) === self;
 }
