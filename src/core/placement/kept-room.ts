@@ -83,7 +83,7 @@ export function likelyRoomAt(host: Host, task: Claimant, now: number): number | 
 }
 
 /**
- * Like `likelyRoomAt`, but the wait counts once for each attempt in the way, up to their timeouts.
+ * Like `likelyRoomAt`, but adds the age of each further attempt in the way, up to their timeouts.
  * Any one of them may run longer, while the resources of the others stay idle.
  */
 export function cautiousRoomAt(host: Host, task: Claimant, now: number): number | undefined {
@@ -92,19 +92,22 @@ export function cautiousRoomAt(host: Host, task: Claimant, now: number): number 
   if (ending === undefined) return undefined;
   const lacking = namesWith("later", task.needs, host.room);
   const inTheWay = ending.filter((each) => leavesAt(each) > now && holdsAny(each, lacking));
-  const waitMs = Math.max(now, ...ending.map(leavesAt)) - now;
+  const agesMs = inTheWay.slice(0, -1).reduce((sum, each) => sum + ageOf(each, now), 0);
   const latest = roomAt(host, task, (each) => timeoutAt(each, now)) ?? Infinity;
-  return Math.min(now + waitMs * Math.max(1, inTheWay.length), latest);
+  return Math.min(Math.max(now, ...ending.map(leavesAt)) + agesMs, latest);
 }
 
 /** Age says little about a young attempt, so a part of its timeout counts too. */
 const timeoutHint = { share: 0.1, msMax: 24 * 3_600_000 };
 
+function ageOf({ startedAt }: Occupant, now: number): number {
+  return now - (startedAt ?? now);
+}
+
 /** An attempt is supposed to run about as long again as it has run. */
 function likelyEndOf(attempt: Occupant, now: number): number {
-  const ageMs = now - (attempt.startedAt ?? now);
   const hintMs = Math.min(attempt.limit.timeoutMs * timeoutHint.share, timeoutHint.msMax);
-  return Math.min(timeoutAt(attempt, now), now + ageMs + hintMs);
+  return Math.min(timeoutAt(attempt, now), now + ageOf(attempt, now) + hintMs);
 }
 
 /** Whether `other`, which fits, must leave its place to the task for which the room is kept. */
