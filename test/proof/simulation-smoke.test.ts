@@ -23,8 +23,8 @@ it.each([
   // A temporary node joins in none of the seeds 101 to 103.
   { mode: "directories", seeds: "3", first: "9" },
   { mode: "disasters", seeds: "3" },
-  // The seeds 160 and 162 have a cap, restarts, priorities and preemptible tasks.
-  { mode: "lab", seeds: "3", first: "160" },
+  // Together, these have a cap, restarts, priorities, and short and preemptible tasks.
+  { mode: "lab", seeds: "3", first: "24" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, first = "101" }) => {
   // Each worker takes about as long to load and warm up as five seeds.
   const flags = ["--seed", first, "--seeds", seeds, "--workers", "1"];
@@ -37,7 +37,7 @@ it.each([
 /**
  * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools,
  * gangs, packs, fair share, transfers, releases and directories, and two each for kept room and for
- * a node that joins late.
+ * a node that joins late, and three for a GPU lab.
  */
 const flaws = [
   "vote-unsynced",
@@ -61,6 +61,9 @@ const flaws = [
   "any-copy-will-do",
   "unfinished-path-forgotten",
   "untimed-at-any-time",
+  "gang-room-closed",
+  "gang-preempts-early",
+  "restart-frees-cap",
 ];
 
 /** Some flaws show only in certain clusters. Their search starts at a seed that draws one. */
@@ -75,6 +78,10 @@ const firstSeeds: Readonly<Record<string, string>> = {
   // A temporary node that joins late.
   "unfinished-path-forgotten": "10",
   "untimed-at-any-time": "9",
+  // Labs with many gangs and preemptible tasks, and one with a cap and restarts.
+  "gang-room-closed": "27",
+  "gang-preempts-early": "24",
+  "restart-frees-cap": "14",
 };
 
 it.concurrent.for(flaws)("finds the planted flaw %s", async (flaw, context) => {
