@@ -139,8 +139,10 @@ export function drawWish(chance: Chance, habits: Habits, all: readonly Machine[]
   const isPreemptible = gang === undefined && chance.holds(habits.preemptible);
   const isLong = chance.holds(isPreemptible ? 0.8 : 0.35);
   const runMs = isLong ? 15_000 + chance.below(30_000) : 1_000 + chance.below(4_000);
+  // Only a long job times out, because a node pauses a type whose commands keep failing quickly.
+  const tightMs = isLong ? runMs - 500 : runMs + 500;
   // The last of these is too long to use kept room.
-  const timeoutsMs = [runMs - 500, runMs + 1_000, 2 * runMs, 600_000, 7_200_000];
+  const timeoutsMs = [tightMs, runMs + 1_000, 2 * runMs, 600_000, 7_200_000];
   return {
     owner: chance.pick(owners),
     priority: chance.holds(habits.priority) ? chance.pick([1, 2]) : 0,
