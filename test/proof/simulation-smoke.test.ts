@@ -79,7 +79,7 @@ const firstSeeds: Readonly<Record<string, string>> = {
   "unfinished-path-forgotten": "10",
   "untimed-at-any-time": "9",
   // Labs with many gangs and preemptible tasks, and one with a cap and restarts.
-  "gang-room-closed": "27",
+  "gang-room-closed": "31",
   "gang-preempts-early": "24",
   "restart-frees-cap": "14",
 };
