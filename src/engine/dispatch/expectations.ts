@@ -36,7 +36,7 @@ interface Expected extends Part {
   readonly wasKeeping: boolean;
 }
 
-/** A wrong place costs more for a gang or a task with GPUs, so it waits longer for the right one. */
+/** A wrong place costs more for a gang or a GPU task, so it waits longer for the right one. */
 const patienceMs = { start: 500, costlyStart: 2_000, stop: 10_000, keep: 10_000 };
 const passedOverMs = 60_000;
 const claimMs = 250;

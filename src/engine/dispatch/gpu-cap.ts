@@ -55,7 +55,7 @@ export interface GpuCap {
   pause(task: Owned): void;
   /** Delays a new task likewise, because an earlier one may still be on its way to this node. */
   queued(task: WaitingTask): void;
-  /** Delays the owner's claims while a task has left its queue, and its claim does not count yet. */
+  /** Delays the owner's claims while a task has left its queue, but does not count yet. */
   withdrawn(id: TaskId): void;
   isPaused(task: WaitingTask): boolean;
   /**
