@@ -376,5 +376,7 @@ function newKeep({ input }: Draft, task: Candidate, site: Site): Keep {
   // A task that waits behind kept room loses nothing to the short tasks that may use that room.
   const ahead = site.keeps.filter(({ keep }) => isKeptFrom(keep, site.host, task, now));
   const until = Math.max(room.until, ...ahead.map(({ keep }) => keep.until));
-  return { ...room, until, task: task.entry, id, dueAt: Math.round(dueAt), hasTurn: turns.has(id) };
+  // Owners with smaller shares could otherwise refill its nodes for ever, and never wait for it.
+  const hasTurn = turns.has(id) || (task.gang !== undefined && now - task.createdAt >= choiceMsMin);
+  return { ...room, until, task: task.entry, id, dueAt: Math.round(dueAt), hasTurn };
 }

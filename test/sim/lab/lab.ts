@@ -42,6 +42,8 @@ const stepMs = 250;
 const mixMs = 90_000;
 /** The longest timeout of a task in the stream, and twice its longest run. */
 const streamMs = 16_000;
+/** Until then, fair share may let the stream go before a gang. */
+const turnMs = 60_000;
 
 export function createLab(seed: number, isTraced: boolean): Lab {
   // Drawn apart, so that a change of the engine's timing leaves each seed its kind of lab.
@@ -200,7 +202,7 @@ async function streamPastGang(lab: Lab, step: Step): Promise<void> {
   }
   await stream(5_000, () => false);
   const gang = submit(lab, wish);
-  await stream(3 * streamMs, () => gang.runs.length > 0);
+  await stream(turnMs + 3 * streamMs, () => gang.runs.length > 0);
   if (gang.runs.length > 0) trace.count("", "gang starts despite a stream");
   else report(lab, `small tasks keep ${describeJob(gang)} from starting (I69)`);
 }

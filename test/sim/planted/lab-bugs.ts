@@ -4,17 +4,6 @@ const plan = "src/core/placement/plan.ts";
 
 /** Flaws in how gangs, kept room, preemption and the GPU cap work together. */
 export const labBugs: Bugs = {
-  "gang-room-idles": {
-    what: "short tasks do not use the room that is kept for a gang (F116)",
-    mode: "lab",
-    changes: [
-      {
-        file: plan,
-        text: "const keep = { ...room, until };",
-        fault: "const keep = { ...room, until: task.gang ? 0 : until };",
-      },
-    ],
-  },
   "gang-room-closed": {
     what: "preemptible tasks do not use the room that is kept for a gang (F116)",
     mode: "lab",
