@@ -313,7 +313,10 @@ function needsNoPlan(state: State, queue: Queue): boolean {
 }
 
 function isInNobodysWay({ deps, plan, withoutPlan }: State, needs: Needs): boolean {
-  return withoutPlan.isInNobodysWay(needs, plan.lines.get(deps.options.nodeId) ?? []);
+  const self = deps.options.nodeId;
+  // A gang that has its places does not claim them at once.
+  if (plan.starts.some(({ task, node }) => node === self && task.gang !== undefined)) return false;
+  return withoutPlan.isInNobodysWay(needs, plan.lines.get(self) ?? []);
 }
 
 function takesNew(state: State, needs: Needs, spec: TaskSpec | undefined): boolean {
