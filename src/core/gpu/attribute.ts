@@ -31,6 +31,8 @@ export interface GpuAttempt {
   readonly reserved: readonly string[];
   readonly isContainer: boolean;
   readonly hasEnded: boolean;
+  /** It ended before the reading began, so it cannot have a process that was not seen before. */
+  readonly hadEnded?: boolean;
 }
 
 export interface CardUse {
@@ -126,9 +128,10 @@ function ownersOf(
   // A process that was there before a task, or long after it, is not that task's.
   const earlier = before?.owners.get(process.pid);
   if (earlier !== undefined) return attempts.filter(({ key }) => earlier.includes(key));
-  if (origin === undefined) return holders;
+  const running = holders.filter(({ hadEnded }) => !hadEnded);
+  if (origin === undefined) return running;
   // A daemon starts a container, so its processes do not descend from the task that asked for it.
-  return holders.filter(
+  return running.filter(
     ({ isContainer, pids }) =>
       (isContainer && origin.isInClosedContainer) ||
       pids.some((pid) => origin.clientLineages?.includes(pid)),

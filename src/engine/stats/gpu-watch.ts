@@ -163,7 +163,7 @@ function takeReading(state: State, reading: GpuReading, tookMs: number): void {
   state.ended = state.ended.filter(({ at }) => askedAt - at < limits.gpuLingerMs);
   state.isLate = false;
   state.hasFailed = reading.kind === "failed";
-  if (reading.kind === "listed") takeListing(state, reading);
+  if (reading.kind === "listed") takeListing(state, reading, askedAt);
   else takeFailure(state, reading.problem);
   if (session.served !== undefined) picker.pick();
 }
@@ -192,7 +192,7 @@ function attemptOf({ replica, openCommands }: GpuWatchDeps, run: Run): GpuAttemp
   };
 }
 
-function takeListing(state: State, listing: Listing): void {
+function takeListing(state: State, listing: Listing, askedAt = -Infinity): void {
   const { options, runs, session, ports } = state.deps;
   const { isComplete } = listing;
   const earlier = new Map(state.cards.map((each) => [each.id, each]));
@@ -200,7 +200,7 @@ function takeListing(state: State, listing: Listing): void {
   const known = identifyCards(seen, listing.cards, options.capacity ?? noCapacity);
   const attempts = [
     ...runs.all().flatMap((run) => (run.traits.isLocal ? attemptOf(state.deps, run) : [])),
-    ...state.ended.map(({ attempt }) => attempt),
+    ...state.ended.map(({ attempt, at }) => ({ ...attempt, hadEnded: at < askedAt })),
   ];
   state.cards = [...known].map(([id, card]): WatchedCard => {
     if (card === undefined) return { id };

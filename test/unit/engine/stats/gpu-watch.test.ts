@@ -92,6 +92,13 @@ it("names the program or the task in the way, and the setting", async () => {
   expect(reason).toContain("gpu_busy_memory");
 });
 
+it("does not give an ended task a program that came after it", async () => {
+  await start({ cards: [{}] });
+  await end((await submit()).id);
+  await change({ cards: [used] });
+  expect(await states()).toBe("busy");
+});
+
 it("does not take an ended task's memory in a slow reading for another program's", async () => {
   await start({ cards: [{}] });
   const { id } = await submit();
