@@ -11,7 +11,9 @@ export interface Contender extends Pick<WaitingTask, "id" | "priority" | "create
   readonly isCapped: boolean;
   /** The live nodes that could run a member. */
   readonly eligible: readonly NodeId[];
-  /** How many of those have claimed one. */
+  /** How many more are restarting. */
+  readonly returning: number;
+  /** How many of the eligible nodes have claimed one. */
   readonly claimed: number;
 }
 
@@ -39,8 +41,9 @@ export function lineUp(gangs: readonly Contender[]): ReadonlyMap<TaskId, Standin
 }
 
 function standingOf(gang: Contender, rival: TaskId | undefined): Standing {
-  const { size, pool, isCapped, eligible, claimed } = gang;
-  if (eligible.length < size) return { kind: "too-few", eligible: eligible.length };
+  const { size, pool, isCapped, eligible, returning, claimed } = gang;
+  // Other tasks would fill the room that has been kept for it, perhaps for days.
+  if (eligible.length + returning < size) return { kind: "too-few", eligible: eligible.length };
   if (pool !== undefined && isCapped) return { kind: "capped" };
   if (rival !== undefined) return { kind: "behind", gang: rival };
   return { kind: "assembling", nodes: eligible.toSorted(), claimed };

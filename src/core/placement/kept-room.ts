@@ -1,6 +1,7 @@
 // The room that a node keeps for a task that fits nowhere. @see docs/protocol.md#placement
 
 import { compareData } from "../compare.ts";
+import type { TaskId } from "../ids.ts";
 import { amountOf } from "../resources/resources.ts";
 import { fitOf, holdFor, namesWith } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
@@ -83,7 +84,7 @@ export function likelyRoomAt(host: Host, task: Claimant, now: number): number | 
 }
 
 /**
- * Like `likelyRoomAt`, but adds the age of each further attempt in the way, up to their timeouts.
+ * Like `likelyRoomAt`, but adds the greatest age for each further attempt in the way.
  * Any one of them may run longer, while the resources of the others stay idle.
  */
 export function cautiousRoomAt(host: Host, task: Claimant, now: number): number | undefined {
@@ -92,9 +93,10 @@ export function cautiousRoomAt(host: Host, task: Claimant, now: number): number 
   if (ending === undefined) return undefined;
   const lacking = namesWith("later", task.needs, host.room);
   const inTheWay = ending.filter((each) => leavesAt(each) > now && holdsAny(each, lacking));
-  const agesMs = inTheWay.slice(0, -1).reduce((sum, each) => sum + ageOf(each, now), 0);
+  const ageMs = Math.max(0, ...inTheWay.map((each) => ageOf(each, now)));
+  const extraMs = ageMs * Math.max(0, inTheWay.length - 1);
   const latest = roomAt(host, task, (each) => timeoutAt(each, now)) ?? Infinity;
-  return Math.min(Math.max(now, ...ending.map(leavesAt)) + agesMs, latest);
+  return Math.min(Math.max(now, ...ending.map(leavesAt)) + extraMs, latest);
 }
 
 /** Age says little about a young attempt, so a part of its timeout counts too. */
@@ -126,16 +128,27 @@ export function isKeptFrom(
   return isInTheWay && !canPreemptBeside(kept, host, other);
 }
 
-/** A gang that waits for another node can still get its place here from preemptible attempts. */
+/** Whether the kept room would hold `other` back, even after all that it may preempt. */
+export function waitsBehind(
+  kept: KeptRoom,
+  host: Host,
+  other: Claimant & { readonly limit: TimeLimit },
+  now: number,
+): boolean {
+  const victims = host.occupants.filter((each) => mayPreempt(other, each));
+  return isKeptFrom(kept, without(host, victims), other, now);
+}
+
+/** A task that waits for another node can still get its place here from preemptible attempts. */
 function canPreemptBeside(
   { task, canPreempt }: KeptRoom,
   host: Host,
   { needs, priority }: Claimant,
 ): boolean {
-  if (task.gang === undefined || !canPreempt) return false;
+  if (!canPreempt) return false;
   const victims = host.occupants.filter((each) => mayPreempt(task, each));
   if (victims.length === 0) return false;
-  const after = withArrivals(host, [{ id: task.gang, priority, needs, limit: noTimeLimit }]);
+  const after = withArrivals(host, [{ id: "" as TaskId, priority, needs, limit: noTimeLimit }]);
   return fits(without(after, victims), task.needs);
 }
 

@@ -27,6 +27,7 @@ import {
   likelyRoomAt,
   soonestFirst,
   untilLast,
+  waitsBehind,
 } from "./kept-room.ts";
 import {
   compareCardAndLoss,
@@ -267,12 +268,20 @@ function comparePlacesFor(draft: Draft, task: Candidate): (a: Place, b: Place) =
 }
 
 /** A task that is ahead in line, but may not preempt, would take the place that is freed. */
-function mayStop({ unplaced }: Draft, task: Candidate, { host, victims }: Place): boolean {
+function mayStop({ unplaced, sites, input }: Draft, task: Candidate, place: Place): boolean {
+  const { host, victims } = place;
   if (task.skips?.(host.id, "stop")) return false;
   const rest = without(host, victims);
+  const isKeptOut = (other: Candidate): boolean =>
+    (sites.get(host.id)?.keeps ?? []).some(
+      ({ keep }) =>
+        compareInLine(input, keep.task, other) < 0 && isKeptFrom(keep, rest, other, input.now),
+    );
   return unplaced
     .filter(({ nodes, skips }) => nodes.includes(host.id) && !skips?.(host.id, "start"))
-    .every((other) => !fits(rest, other.needs) || isClosedTo(other, host, rest));
+    .every(
+      (other) => !fits(rest, other.needs) || isClosedTo(other, host, rest) || isKeptOut(other),
+    );
 }
 
 function start(draft: Draft, task: Candidate, { host, victims, isReady }: Place): void {
@@ -374,7 +383,7 @@ function newKeep({ input }: Draft, task: Candidate, site: Site): Keep {
     standingChoice(input, task, site)?.dueAt ?? now + Math.max(choiceMsMin, now - task.createdAt);
   const room = keepRoom(site.host, task, !task.skips?.(site.host.id, "stop"), now);
   // A task that waits behind kept room loses nothing to the short tasks that may use that room.
-  const ahead = site.keeps.filter(({ keep }) => isKeptFrom(keep, site.host, task, now));
+  const ahead = site.keeps.filter(({ keep }) => waitsBehind(keep, site.host, task, now));
   const until = Math.max(room.until, ...ahead.map(({ keep }) => keep.until));
   // Owners with smaller shares could otherwise refill its nodes for ever, and never wait for it.
   const hasTurn = turns.has(id) || (task.gang !== undefined && now - task.createdAt >= choiceMsMin);

@@ -11,6 +11,7 @@ import { whyNotForPerson } from "../../core/placement/accounts.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { placeAmong, type QueuePlace } from "../../core/placement/fair-share.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
+import { onePerGang } from "../../core/placement/ready-queue.ts";
 import { whyNotHere } from "../../core/placement/why-not-here.ts";
 import { tagsToRun, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -124,12 +125,14 @@ function placeForSlot(
   { picker, members, fairShare }: ExplainDeps,
   { id }: TaskRecord,
 ): QueuePlace | undefined {
-  const task = picker.entryOf(id);
-  const nodes = task ? members.eligible(task.needs) : [];
-  if (task === undefined || nodes.length === 0) return undefined;
+  const entry = picker.entryOf(id);
+  const nodes = entry ? members.eligible(entry.needs) : [];
+  if (entry === undefined || nodes.length === 0) return undefined;
   const queues = picker
     .lists()
-    .filter(([{ needs } = task]) => members.eligible(needs).some((node) => nodes.includes(node)));
+    .filter(([{ needs } = entry]) => members.eligible(needs).some((node) => nodes.includes(node)))
+    .map(onePerGang);
+  const task = (entry.gang && queues.flat().find(({ gang }) => gang === entry.gang)) ?? entry;
   return placeAmong(queues, task, fairShare.shares());
 }
 

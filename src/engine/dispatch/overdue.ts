@@ -48,7 +48,7 @@ export interface Handover {
  */
 export interface Handovers {
   current(): readonly Handover[];
-  closedNodes(task: WaitingTask): readonly NodeId[];
+  closedNodes(task: WaitingTask, nodes: readonly NodeId[]): readonly NodeId[];
   /** Whether an overdue holder of a permit of the pool has stopped for the task or its gang. */
   owesPermit(name: string, task: WaitingTask): boolean;
   closesPool(name: string, task: Pick<WaitingTask, "needs" | "owner">): boolean;
@@ -86,9 +86,12 @@ export function createHandovers(deps: OverdueDeps): Handovers {
     return handover.isExclusive || sinceMs < handoverMs.max;
   }
 
-  function closedNodes({ id, needs, owner }: WaitingTask): readonly NodeId[] {
+  function closedNodes({ id, needs, owner }: WaitingTask, nodes: readonly NodeId[]) {
     if (!needs.preemptible) return [];
     const all = current();
+    // A gang needs its places on other nodes too.
+    const isForGang = ({ to }: Handover) => gangOrSelf(replica, to) !== to;
+    if (all.some((each) => each.owner === owner && isForGang(each))) return nodes;
     return all
       .filter((each) => each.owner === owner || (each.isExclusive && isAwaited(each)))
       .filter(({ node }) => !all.some((each) => each.node === node && each.to === id))

@@ -57,7 +57,7 @@ export function termsOf(
   const sleeperWaitMs = sleeperWaitOf(deps, task, nodes);
   // A gang may need every node.
   const mayYield = gang === undefined && waitedMs < retryYieldMs;
-  const closed = deps.handovers.closedNodes(task);
+  const closed = deps.handovers.closedNodes(task, nodes);
   const isTooEarlyFor = (node: NodeId): boolean =>
     closed.includes(node) ||
     (mayYield && yieldsRetry(node, willing, failedOn)) ||

@@ -65,6 +65,7 @@ function whyNotGone(deps: GangReasonDeps, group: TaskRecord, gang: GangTry): str
     case "behind":
       return `the earlier gang ${standing.gang.slice(0, shortIdDigits)} goes first in its pool`;
     case "assembling":
+      if (standing.nodes.length < size) return whyTooFew(deps, group, gang, standing.nodes.length);
       if (standing.claimed === size) return "its members are being prepared";
       return whyCapped(deps, gang) ?? whyUnpermitted(deps, gang) ?? whyNoRoom(deps, group, gang);
   }

@@ -11,11 +11,13 @@ import { gpuThousandthsOf } from "../../core/resources/resources.ts";
 import type { GangTry } from "../../core/spec/gang-try.ts";
 import { gangOf } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
+import { ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { restraintOn } from "../../core/task/restraint.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";
 import { lacksDirectory } from "../health/explain-health.ts";
 import { leftBy } from "../health/left-to-others.ts";
+import { couldRunIfAlive } from "../membership/could-run.ts";
 import { type GpusLeftDeps, gpusLeftFor } from "../membership/gpu-cap.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -69,7 +71,11 @@ type Stalls = WeakMap<LiveTask, { readonly claims: string; readonly dueAt: numbe
 export function createGangs(deps: GangsDeps): Gangs {
   const stalls: Stalls = new WeakMap();
   let standings: ReadonlyMap<TaskId, Standing> | undefined;
+  let version = deps.members.version();
   function standingOf(gang: TaskId): Standing | undefined {
+    // A node that has just caught up picks a task before `invalidate` is called.
+    if (version !== deps.members.version()) standings = undefined;
+    version = deps.members.version();
     standings ??= lineUp(waiting(deps).flatMap((each) => contenderOf(deps, each) ?? []));
     return standings.get(gang);
   }
@@ -122,6 +128,7 @@ function contenderOf(deps: GangsDeps, record: TaskRecord): Contender | undefined
     isCapped: isCapped(deps, record, gang),
     size: seats.length,
     eligible,
+    returning: eligible.length < seats.length ? countReturning(deps, record) : 0,
     claimed: eligible.filter((node) => holders.includes(node)).length,
   };
 }
@@ -140,6 +147,16 @@ function nodesFor(
     .filter((node) => !lacksDirectory(deps, gang, node) && !isPausing(node));
   const withHome = nodes.filter((node) => hasHome(members.find(node)?.member, needs));
   return withHome.length < ranks.length ? nodes : withHome;
+}
+
+function countReturning({ members }: GangsDeps, { decided }: TaskRecord): number {
+  const needs = needsOf(decided.spec);
+  return members.all().filter((seen) => {
+    const { id, syncing } = seen.member;
+    const awayMs = members.awayMs(id);
+    const isReturning = awayMs === undefined ? syncing : awayMs < ownerAwayMs;
+    return isReturning && !members.isRetired(id) && couldRunIfAlive(seen, needs, "syncing");
+  }).length;
 }
 
 function isCapped(deps: GangsDeps, record: TaskRecord, gang: GangTry): boolean {

@@ -154,3 +154,46 @@ describe("under a cap of four GPUs", () => {
     expect([runsOf("ddp").length, runsOf("small").length]).toEqual([2, 0]);
   });
 });
+
+it("lets a short gang preempt in the room that is kept for another", async () => {
+  const { add, ended } = await start();
+  await add("long", gpus(4, { tags: ["badger"], timeoutMs: 30 * minuteMs }));
+  await add("sweep", gpus(1, { preemptible: true, ...range(20) }));
+  await add("ddp", gpus(1, { gang: 3, owner: "cy" }));
+  const quick = await add("quick", gpus(1, { gang: 2, timeoutMs: minuteMs, owner: "cy" }));
+  expect((await ended(quick)).state).toBe("SUCCESS");
+});
+
+it("lets a short task preempt although long ones wait behind a gang", async () => {
+  const { add, runsOf } = await start();
+  await add("long", gpus(4, { tags: ["badger"] }));
+  await add("sweep", gpus(1, { preemptible: true, ...range(20) }));
+  await add("ddp", gpus(4, { gang: 3 }));
+  await add("small", gpus(1));
+  await add("small", gpus(2, { gang: 2 }));
+  await add("quick", gpus(1, { timeoutMs: minuteMs }));
+  await add("quick", gpus(1, { gang: 2, timeoutMs: minuteMs }));
+  expect([runsOf("quick").length, runsOf("small").length]).toEqual([3, 0]);
+});
+
+it.each(trio)("keeps its room while the daemon of %s restarts", async (node) => {
+  const { add, machines, start: restart, pass, runsOf } = await start();
+  await add("long", gpus(1, { tags: ["badger"] }));
+  await add("ddp", gpus(4, { gang: 3 }));
+  await add("small", gpus(1, range(12)));
+  machines[node].killDaemon();
+  await pass(15_000);
+  await restart(node);
+  await pass(minuteMs);
+  expect(runsOf("small")).toEqual([]);
+});
+
+it("does not count a gang's own members as ahead of it", async () => {
+  const { add, at } = await start();
+  await add("long", gpus(1, { tags: ["badger"] }));
+  const first = await add("ddp", gpus(4, { gang: 3 }));
+  const second = await add("ddp", gpus(4, { gang: 3 }));
+  const places = [];
+  for (const { id } of [first, second]) places.push((await at((each) => each.why(id))).queue.place);
+  expect(places).toEqual([1, 2]);
+});
