@@ -90,8 +90,8 @@ export function createHandovers(deps: OverdueDeps): Handovers {
     if (!needs.preemptible) return [];
     const all = current();
     // A gang needs its places on other nodes too.
-    const isForGang = ({ to }: Handover) => gangOrSelf(replica, to) !== to;
-    if (all.some((each) => each.owner === owner && isForGang(each))) return nodes;
+    const own = all.filter((each) => each.owner === owner);
+    if (own.some(({ to }) => gangOrSelf(replica, to) !== to)) return nodes;
     return all
       .filter((each) => each.owner === owner || (each.isExclusive && isAwaited(each)))
       .filter(({ node }) => !all.some((each) => each.node === node && each.to === id))

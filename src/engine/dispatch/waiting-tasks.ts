@@ -150,6 +150,8 @@ function leavesToOthers(deps: WaitingDeps, record: TaskRecord): boolean {
 
 /** Arranges for a blocked task to be reconsidered when its blocker may have cleared. */
 function waitFor(state: State, task: LiveTask, blocker: StartBlocker): void {
+  // A node that takes work again may be the one that a gang lacks.
+  if (blocker.kind === "restrained" && blocker.why === "gang") state.held.add(task.id);
   if (endsWithChange(blocker)) return watchExpiry(state, task);
   switch (blocker.kind) {
     // These are reconsidered when the record changes or its recovery ends.

@@ -88,7 +88,15 @@ function whyNoRoom(deps: GangReasonDeps, group: TaskRecord, gang: GangTry): stri
   if (ready.length >= size) return `${describeNodes(size)} will start it in a moment`;
   const why = whyNoMore(deps, group, ready);
   const count = `${ready.length} of ${describeNodes(size)} ${ready.length === 1 ? "has" : "have"} room`;
-  return why === "" ? count : `${count}; ${why}`;
+  return why === "" ? count : `${count}${namesWithout(deps, group, ready)}; ${why}`;
+}
+
+/** A reason about resources names no node. */
+function namesWithout({ gangs, members }: GangReasonDeps, group: TaskRecord, ready: string[]) {
+  const names = gangs.vacanciesOf(group.id)?.nodes.map(members.nameOf) ?? [];
+  const others = names.filter((name) => !ready.includes(name)).toSorted();
+  const isUseful = group.decided.spec.resources && ready.length > 0 && others.length <= 3;
+  return isUseful ? ` (not ${others.join(", ")})` : "";
 }
 
 /** The nodes that could start a member now, if need be by stopping preemptible tasks. */

@@ -73,7 +73,7 @@ export function createGangs(deps: GangsDeps): Gangs {
   let standings: ReadonlyMap<TaskId, Standing> | undefined;
   let version = deps.members.version();
   function standingOf(gang: TaskId): Standing | undefined {
-    // A node that has just caught up picks a task before `invalidate` is called.
+    // A node that takes work again picks a task before `invalidate` is called.
     if (version !== deps.members.version()) standings = undefined;
     version = deps.members.version();
     standings ??= lineUp(waiting(deps).flatMap((each) => contenderOf(deps, each) ?? []));

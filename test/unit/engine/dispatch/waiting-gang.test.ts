@@ -47,7 +47,7 @@ describe.each(["gpus", "cpus", "seats"])("a gang that waits for the %s of one no
     const { long, sweep, gang, count, cancel, pass, find, runsOf, at } = await startWaiting();
     await pass(minuteMs);
     expect([await count(sweep, "RUNNING"), await count(gang, "CLAIMED")]).toEqual([11, 0]);
-    expect((await find(gang)).reason).toMatch(/^2 of 3 nodes have room; needs/);
+    expect((await find(gang)).reason).toMatch(/^2 of 3 nodes have room \(not badger\); needs/);
     const { nodes } = await at((control) => control.why(gang.id));
     expect(nodes.filter(({ reason }) => reason.startsWith("will stop"))).toHaveLength(2);
     await cancel(long);
@@ -196,4 +196,15 @@ it("does not count a gang's own members as ahead of it", async () => {
   const places = [];
   for (const { id } of [first, second]) places.push((await at((each) => each.why(id))).queue.place);
   expect(places).toEqual([1, 2]);
+});
+
+// volcano-sh/volcano#5805.
+it("is not overtaken on a node that takes work again", async () => {
+  const { add, at, pass, runsOf } = await start();
+  await at((control) => control.cordon("badger", true));
+  await add("ddp", gpus(4, { gang: 3, priority: 5 }));
+  await add("small", gpus(1, { tags: ["badger"] }));
+  await at((control) => control.cordon("badger", false));
+  await pass(5_000);
+  expect([runsOf("ddp").length, runsOf("small").length]).toEqual([3, 0]);
 });
