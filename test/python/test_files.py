@@ -57,6 +57,19 @@ def test_files_that_cannot_be_sent_are_named(client):
         list(upload.blob.read())
 
 
+def test_other_directories_do_not_change_the_parts_of_the_largest():
+    def uploads(*names):
+        return uploads_of([(name, name) for name in names])
+
+    def parts_of_data(*others):
+        return [one.blob.sha256 for one in uploads(*others, "data") if one.path == "data"]
+
+    write({f"data/{n}": "a" * 100_000 for n in range(200)})
+    write({f"{name}/{n}": "a" * 100_000 for name in "ab" for n in range(180)} | {"code/x": ""})
+    assert parts_of_data("code") == parts_of_data("code", "a", "b") == parts_of_data()
+    assert len(uploads("data", "code", "a", "b")) <= 66
+
+
 def test_a_broken_upload_resumes_and_unchanged_data_is_not_sent_again(relay):
     size = 30_000_000
     Path("data").write_bytes(os.urandom(size))

@@ -28,7 +28,7 @@ import {
   statOf,
 } from "./local-file.ts";
 import { readPart } from "./read-part.ts";
-import { splitTree } from "./split-tree.ts";
+import { splitTrees } from "./split-tree.ts";
 
 /** What the user asked to upload, checked and listed. */
 export interface Sources {
@@ -156,10 +156,11 @@ function filesIn({ entries, destination }: Sources["trees"][number]): readonly S
  * @throws UPLOAD_TOO_LARGE
  */
 export function contentsOf({ files, trees }: Sources, bytesMax: number): readonly Content[] {
-  const room = Math.min(limits.treeParts, limits.uploadFilesMax - files.length);
-  const partsMax = Math.max(1, Math.floor(room / trees.length));
-  const parts = outerFirst(trees).flatMap(({ path, destination, entries: all }) =>
-    splitTree(all, { bytesMax, partsMax }).map(({ entries, sizeBytes }): Content => {
+  // Each tree also has a list of times.
+  const partsMax = limits.sourceUploads - files.length - trees.length;
+  const splits = splitTrees(outerFirst(trees), { bytesMax, partsMax });
+  const parts = splits.flatMap(({ tree: { path, destination }, parts: own }) =>
+    own.map(({ entries, sizeBytes }): Content => {
       if (sizeBytes > bytesMax) throw tooLarge(join(path, entries[0]?.path ?? ""), bytesMax);
       return { ...partOf(destination, entries), sizeBytes };
     }),

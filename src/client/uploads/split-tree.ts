@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import { tarBytesOf } from "../../archive/pack.ts";
 import { blockBytes } from "../../archive/tar-header.ts";
 import { limits } from "../../core/limits.ts";
+import { bytesOfAll } from "../../core/output/large-files.ts";
 import { groupBy } from "../files/group-by.ts";
 import type { TreeEntry } from "./local-file.ts";
 
@@ -10,6 +11,11 @@ import type { TreeEntry } from "./local-file.ts";
 export interface Part {
   readonly entries: readonly TreeEntry[];
   readonly sizeBytes: number;
+}
+
+interface Bounds {
+  readonly bytesMax: number;
+  readonly partsMax: number;
 }
 
 interface Item {
@@ -25,6 +31,29 @@ const keyBits = 48;
 const endBytes = 2 * blockBytes;
 
 /**
+ * Splits each tree by its own content, so that the cluster knows its parts from other commands.
+ * Only if that gives more than `partsMax` parts in all do trees get fewer. The smallest go first,
+ * because they cost the least to send again.
+ */
+export function splitTrees<Tree extends { readonly entries: readonly TreeEntry[] }>(
+  trees: readonly Tree[],
+  { bytesMax, partsMax }: Bounds,
+): readonly { readonly tree: Tree; readonly parts: readonly Part[] }[] {
+  const splits = trees.map((tree) => ({
+    tree,
+    parts: splitTree(tree.entries, { bytesMax, partsMax: limits.treeParts }),
+  }));
+  let excess = splits.flatMap(({ parts }) => parts).length - partsMax;
+  for (const one of splits.toSorted((a, b) => bytesOfAll(a.parts) - bytesOfAll(b.parts))) {
+    if (excess <= 0) break;
+    const count = one.parts.length;
+    one.parts = splitTree(one.tree.entries, { bytesMax, partsMax: Math.max(1, count - excess) });
+    excess -= count - one.parts.length;
+  }
+  return splits;
+}
+
+/**
  * Splits a tree so that a change to one file changes one part. A small tree is one part. Otherwise
  * large files get a part each, and the rest are divided by the bits of a hash of their paths. A
  * large top-level directory is divided on its own, because it usually holds data and not code.
@@ -34,7 +63,7 @@ const endBytes = 2 * blockBytes;
  */
 export function splitTree(
   entries: readonly TreeEntry[],
-  { bytesMax, partsMax }: { readonly bytesMax: number; readonly partsMax: number },
+  { bytesMax, partsMax }: Bounds,
 ): readonly Part[] {
   const items = entries.map(itemOf);
   for (let target = limits.treePartBytes; ; target *= 2) {

@@ -28,8 +28,13 @@ export const fileLimits = {
   timeListBytesMax: 256 * 1024 * 1024,
   /** A tree up to this size is one part. Smaller parts would save little time on any network. */
   treePartBytes: 1024 * 1024,
-  /** The parts that a task's trees aim for. It leaves room for other uploads and later edits. */
-  treeParts: 64,
+  /** The parts that one tree aims for. Two large trees then fit in `sourceUploads`. */
+  treeParts: 32,
+  /**
+   * The parts, lists of times and single files that a task's sources aim for. The rest of
+   * `uploadFilesMax` is for includes, secrets and later edits.
+   */
+  sourceUploads: 70,
   /** A path inside a task's directory. */
   uploadPathBytesMax: 1024,
   /** Files that one task type includes. Pack more than that into an archive. */

@@ -40,7 +40,9 @@ PLACEHOLDERS = (".gitignore", ".gitkeep")
 PART_BYTES = 1 << 20
 # A task's limit. Each list of times counts as one.
 UPLOADS_MAX = 100
-# The rest are for an executor's own uploads.
+# For parts, lists of times and single files. The rest are for an executor's own uploads.
+SOURCE_UPLOADS = 70
+# Of one tree. Half of them are for large files, so most large trees have about 32.
 PARTS_MAX = 64
 # As in the CLI, so that a retry from there sees the same files.
 SINGLE_INCLUDES_MAX = 16
@@ -70,6 +72,10 @@ class Entry:
     def modified_at(self) -> int:
         """In Unix milliseconds."""
         return max(0, self.seen.st_mtime_ns // 1_000_000)
+
+
+# The entries of each part of a tree.
+Split = list[list[Entry]]
 
 
 @dataclass(frozen=True)
@@ -127,13 +133,18 @@ def uploads_of(
     trees = [source for source in sources if os.path.isdir(source[0])]
     singles = [_file_upload(*source) for source in sources if source not in trees]
     declared = find_declared() if any(tree in dated for tree in trees) else []
-    parts = []
+    scans = []
     for root, path in trees:
         taken = {Path(other) for _, other in sources}
         follows_git = gitignore if (root, path) in dated else False
         scan = Scan(root, path, taken, follows_git, current, declared)
-        room = (PARTS_MAX - len(singles)) // len(trees)
-        *first, last = _tree_uploads(root, path, scan.run(rules), room)
+        scan.run(rules)
+        scans.append(scan)
+    # Each tree also has a list of times.
+    room = SOURCE_UPLOADS - len(singles) - len(trees)
+    parts = []
+    for scan, split in zip(scans, _split_all([one.entries for one in scans], room), strict=True):
+        *first, last = _tree_uploads(scan.root, scan.destination, scan.entries, split)
         parts += [*first, replace(last, left_out=scan.unsent())]
     named = set(dated)
     regular = [
@@ -189,11 +200,10 @@ def _earlier_results(uploads: Iterable[Upload]) -> Iterator[str]:
             )
 
 
-def _tree_uploads(root: str, path: str, entries: list[Entry], parts_max: int) -> list[Upload]:
+def _tree_uploads(root: str, path: str, entries: list[Entry], split: Split) -> list[Upload]:
     disks = Disks()
     *parts, last = (
-        Upload(path, _part_blob(os.path.realpath(root), part, disks), ["unpack"])
-        for part in _split(entries, parts_max)
+        Upload(path, _part_blob(os.path.realpath(root), part, disks), ["unpack"]) for part in split
     )
     entries = [Entry("", os.stat(root)), *entries]
     records = (
@@ -370,7 +380,17 @@ class Scan:
         self.problems.append(f"{local} (a link to {text}, outside the directory{advice})")
 
 
-def _split(entries: list[Entry], parts_max: int) -> list[list[Entry]]:
+def _split_all(trees: list[list[Entry]], room: int) -> list[Split]:
+    """Each tree's parts depend only on its content. Without room, the smallest trees get fewer."""
+    splits = [_split(entries, PARTS_MAX) for entries in trees]
+    for index in sorted(range(len(trees)), key=lambda at: sum(entry.size for entry in trees[at])):
+        excess = sum(map(len, splits)) - room
+        if excess > 0:
+            splits[index] = _split(trees[index], len(splits[index]) - excess)
+    return splits
+
+
+def _split(entries: list[Entry], parts_max: int) -> Split:
     """The largest files get a part each. The rest go by their paths, so an edit changes one part."""
     half = max(parts_max, 0) // 2
     largest = sorted(entries, key=lambda entry: -entry.size)[:half]
