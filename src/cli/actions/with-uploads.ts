@@ -8,6 +8,7 @@ import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import type { UploadOptions } from "../../client/uploads/send-uploads.ts";
+import type { Sources } from "../../client/uploads/sources.ts";
 import { readUploads } from "../../client/uploads/upload-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -15,12 +16,15 @@ import { usage } from "../flags/read-flag.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
 import { rememberUploads, sentDocuments } from "../type-file/resend.ts";
+import { dataHint } from "../uploads/data-hint.ts";
 import type { UploadTarget } from "../uploads/misplaced.ts";
 import { type TerminalObserver, observed } from "./transfer-progress.ts";
 
 export type UploadFlags = Pick<UploadOptions, "get" | "gitignore" | "sent" | "onScanned"> & {
   readonly file?: readonly string[] | undefined;
   readonly stdin?: boolean | undefined;
+  readonly quiet?: boolean | undefined;
+  readonly json?: boolean | undefined;
   readonly "no-gitignore"?: boolean | undefined;
 };
 
@@ -66,7 +70,12 @@ export async function withUploads<T>(
   send: (files: readonly UploadFile[], options: UploadOptions & TerminalObserver) => Promise<T>,
   extra: readonly UploadFile[] = [],
 ): Promise<T> {
-  const { get, sent, onScanned } = flags;
+  const { get, sent } = flags;
+  function onScanned(sources: Sources, startedAt: number): void {
+    flags.onScanned?.(sources, startedAt);
+    const hint = flags.quiet === true || flags.json === true ? undefined : dataHint(sources);
+    if (hint !== undefined) say(hint);
+  }
   const gitignore = readGitignore(flags);
   rememberUploads(flags.file, gitignore);
   const options = { get, gitignore, sent, onScanned, typeFiles: sentDocuments() };

@@ -35,6 +35,8 @@ export const fileLimits = {
    * `uploadFilesMax` is for includes, secrets and later edits.
    */
   sourceUploads: 70,
+  /** From this size on, the CLI suggests a data set for an upload. Code is rarely as large. */
+  dataHintBytes: 100_000_000,
   /** A path inside a task's directory. */
   uploadPathBytesMax: 1024,
   /** Files that one task type includes. Pack more than that into an archive. */

@@ -13,6 +13,7 @@ import {
   rmSync,
   statfsSync,
   symlinkSync,
+  truncateSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
@@ -223,6 +224,15 @@ it("a repeated run moves no unchanged data, and leaves the same files", async ()
   expect(err).not.toContain("also contains");
   expect(treeOf(at("."))).toEqual(first);
   expect(Math.max(...Object.values(proxy.take()))).toBeLessThan(mib);
+});
+
+it("suggests a data set for a large upload, but not to a script or for an item's file", async () => {
+  const { at, blanket } = await createProject(node.url, { "data/big": "", items: "data/big\n" });
+  truncateSync(at("data/big"), 100_000_000);
+  const stderrOf = async (flags: string) => (await blanket(`run --wait ${flags}`, "ls {}")).err;
+  expect(await stderrOf("--each items -f .")).toContain("`blanket data put NAME data`");
+  for (const flags of ["-f . -q", "-f . --json", "--upload-items"])
+    expect(await stderrOf(`--each items ${flags}`)).not.toContain("data put");
 });
 
 it("a repeated array does not upload its earlier results", async () => {
