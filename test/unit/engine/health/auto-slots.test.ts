@@ -64,7 +64,7 @@ test("a gang that waits for a node with lowered slots says so", async () => {
   const { id } = await world.submit({ gang: 1 });
   await world.measure(3, load(4));
   const { summary } = await world.engine.control.why(id);
-  expect(summary).toMatch(/^0 of 1 node reserved; rabbit has lowered its slots from 4 to 0/);
+  expect(summary).toMatch(/^0 of 1 node have room; rabbit has lowered its slots from 4 to 0/);
 });
 
 test("ignores a short spike, and load that hovers around a step", async () => {
