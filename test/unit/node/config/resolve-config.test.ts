@@ -85,6 +85,7 @@ describe("defaults", () => {
       slots: 4,
       fencing: true,
       allowExec: true,
+      gpuBusyMemoryBytes: 1e9,
       hideGpus: false,
       fairShare: true,
       tags: [],
