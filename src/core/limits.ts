@@ -1,4 +1,5 @@
 import { clusterLimits } from "./limits/cluster.ts";
+import { dataLimits } from "./limits/data.ts";
 import { fileLimits } from "./limits/files.ts";
 import { gpuLimits } from "./limits/gpus.ts";
 import { keeperLimits } from "./limits/keeper.ts";
@@ -10,6 +11,7 @@ import { workLimits } from "./limits/work.ts";
  */
 export const limits = {
   ...clusterLimits,
+  ...dataLimits,
   ...fileLimits,
   ...gpuLimits,
   ...keeperLimits,

@@ -1,0 +1,107 @@
+// A task's use of a data set, which users write as `NAME[@VERSION][:PATH]`.
+
+import { BlanketError } from "../errors.ts";
+import { limits } from "../limits.ts";
+
+/**
+ * The files of a version on any node's disk: `FOLDER/DIGEST`. The folder belongs to one data set,
+ * and the digest is the SHA-256 of the manifest's text. Versions with equal content share a tree.
+ */
+export type DataTree = `${string}/${string}`;
+
+export const dataTreePattern = String.raw`^[A-Za-z0-9][^/\x00]*/[0-9a-f]{64}$`;
+const treePattern = new RegExp(dataTreePattern);
+
+export function isDataTree(text: string): text is DataTree {
+  return treePattern.test(text);
+}
+
+/** Without `version`, the newest is meant. */
+export type DataReference = { readonly name: string; readonly version?: number };
+
+/** A submission sets `version` and `tree` in the task's spec. */
+export type DataUse = DataReference & {
+  /** Of the link in the task's directory. It also names the variable. */
+  readonly path: string;
+  readonly tree?: DataTree;
+};
+
+const namePattern = /^[A-Za-z0-9][\w.-]*$/;
+const pathPattern = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/;
+const pathCharsMax = 128;
+
+/** Parses `NAME[@VERSION]`. @throws FIELD_INVALID */
+export function parseDataReference(text: string): DataReference {
+  const [name = "", number, ...rest] = text.split("@");
+  if (!namePattern.test(name) || name.length > limits.dataNameCharsMax) {
+    const rule = `up to ${limits.dataNameCharsMax} letters, digits, dots, dashes and underscores, and starts with a letter or a digit`;
+    const upload = /^[.~]|\//.test(name)
+      ? " To use a directory, run `blanket data put NAME DIR` first."
+      : "";
+    throw invalid(`${quoted(name)} is not the name of a data set; a name has ${rule}.${upload}`);
+  }
+  if (number === undefined) return { name };
+  if (rest.length === 0 && /^[1-9]\d{0,8}$/.test(number)) return { name, version: Number(number) };
+  throw invalid(
+    `${quoted(text)} has no valid version; write a number, as in ${name}@3, or only ${name} for the newest.`,
+  );
+}
+
+/** Parses `NAME[@VERSION][:PATH]`. @throws FIELD_INVALID */
+export function parseDataUse(text: string): DataUse {
+  const [first = "", ...rest] = text.split(":");
+  const reference = parseDataReference(first);
+  const path = rest.length === 0 ? reference.name : rest.join(":").replace(/^\.\/|\/$/g, "");
+  if (pathPattern.test(path) && path.length <= pathCharsMax) return { ...reference, path };
+  throw invalid(
+    `${quoted(text)} has no valid path; write one inside the task's directory, with letters, digits, dots, dashes and underscores, as in ${first}:data.`,
+  );
+}
+
+export function referenceText({ name, version }: DataReference): string {
+  return version === undefined ? name : `${name}@${version}`;
+}
+
+export function dataUseText(use: DataUse): string {
+  return use.path === use.name ? referenceText(use) : `${referenceText(use)}:${use.path}`;
+}
+
+/** The variable that has the real path of the files. */
+export function dataVariable({ path }: Pick<DataUse, "path">): string {
+  return `BLANKET_DATA_${path.toUpperCase().replaceAll(/[^A-Z0-9]/g, "_")}`;
+}
+
+/** The uses of `base`, with those of `own` in place of any that has the same path. */
+export function mergeData(
+  base: readonly DataUse[] = [],
+  own: readonly DataUse[] = [],
+): { readonly data?: readonly DataUse[] } {
+  const kept = base.filter(({ path }) => own.every((use) => use.path !== path));
+  return kept.length + own.length === 0 ? {} : { data: [...kept, ...own] };
+}
+
+/** Each use needs its own variable, and no link can be inside another. @throws FIELD_INVALID */
+export function assertUsesApart(uses: readonly DataUse[]): void {
+  if (uses.length > limits.dataUsesMax)
+    throw invalid(`a task can use at most ${limits.dataUsesMax} data sets; remove some.`);
+  for (const [index, use] of uses.entries()) {
+    const other = uses.slice(0, index).find((earlier) => collide(earlier, use));
+    if (other === undefined) continue;
+    throw invalid(
+      `the data sets ${dataUseText(other)} and ${dataUseText(use)} need separate paths; give one of them another, as in ${referenceText(use)}:other.`,
+    );
+  }
+}
+
+function collide(a: DataUse, b: DataUse): boolean {
+  const isNested = a.path.startsWith(`${b.path}/`) || b.path.startsWith(`${a.path}/`);
+  return isNested || dataVariable(a) === dataVariable(b);
+}
+
+function quoted(text: string): string {
+  return JSON.stringify(text.slice(0, 80));
+}
+
+function invalid(message: string): BlanketError {
+  return new BlanketError("FIELD_INVALID", message, { field: "data" });
+}
