@@ -38,6 +38,7 @@ export const taskCauses = [
   "retry-delay",
   "condition",
   "files",
+  "data",
   "dependency",
   "cleanup",
   "approval",

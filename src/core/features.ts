@@ -20,6 +20,9 @@ export const checkpointFilesFeature = "checkpoint-files";
 /** The option `checkpointPaths`, and the key `checkpoint_paths`. */
 export const checkpointPathsFeature = "checkpoint-paths";
 
+/** Tasks with the option `data`. It is also the kind of a data set's named record. */
+export const dataFeature = "data-set";
+
 /** A node tells the default channels about the disks of other nodes. No spec requires it. */
 export const diskAlertsFeature = "disk-alerts";
 
@@ -190,6 +193,8 @@ export const supportedFeatures: readonly string[] = [
   foreverFeature,
   diskAlertsFeature,
   overdueFeature,
+  dataFeature,
+  "data-version",
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

@@ -7,6 +7,7 @@ import { createApplyApi } from "./api/apply.ts";
 import { createBackupApi } from "./api/backup.ts";
 import { createChannelApi } from "./api/channels.ts";
 import { createCommandApi } from "./api/commands.ts";
+import { createDataSetApi } from "./api/data-sets.ts";
 import { createEventApi } from "./api/events.ts";
 import { createExportApi } from "./api/export-import.ts";
 import { createExternalWorkerApi } from "./api/external-workers.ts";
@@ -59,6 +60,7 @@ export function createControl(services: FeatureServices, storeGuard: StoreGuard)
     ...nodeApi,
     ...createAccessApi({ ...services, scheduleApi }),
     ...createSecretApi(services),
+    ...createDataSetApi(services),
     ...scheduleApi,
     ...createPoolApi(services),
     ...createChannelApi(services),

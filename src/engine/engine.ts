@@ -78,6 +78,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       guard.start();
       listenToDrivers(services);
       await loadSession(services, ports.store);
+      await services.dataTrees.load();
       for (let slot = 0; slot < options.slots; slot += 1) {
         workers.add(options.tags, "node", ports.clock.now());
       }
@@ -128,10 +129,12 @@ function createServices(
     disowned: end,
     shutOut: () => end("accounts-required"),
     dropExpiredKey: (next) => tasks.expiredKeys.dropPredecessor(next),
+    mergeRecords: (records) => tasks.merger.merge(records),
   });
   const tasks: TaskServices = createTaskServices(node, {
     progressed: (id, progress) =>
       services.broadcast.progress({ kind: "progress", id, ...progress }),
+    dropSpareData: (missingBytes) => services.dropSpareData(missingBytes),
   });
   node.replica.onPublished(({ record }) => void recoverUnrecorded(tasks, record.id));
   const services: FeatureServices = createFeatureServices(createClusterServices(tasks));

@@ -3,6 +3,11 @@ import { createAllocator } from "./allocations/allocator.ts";
 import { createReaper } from "./allocations/reaper.ts";
 import { createTemporaryLife, type TemporaryLife } from "./allocations/temporary-life.ts";
 import type { ClusterServices } from "./cluster-services.ts";
+import { createDemand } from "./data-sets/demand.ts";
+import { createKeeping } from "./data-sets/keeping.ts";
+import { spareCopies } from "./data-sets/spare-copies.ts";
+import { createDataHook } from "./data-sets/start-hook.ts";
+import { createUpkeep } from "./data-sets/upkeep.ts";
 import { createFileReader } from "./files/submitted-files.ts";
 import { createGroupAdvancer } from "./groups/advancer.ts";
 import { createCascade } from "./groups/cascade.ts";
@@ -47,7 +52,15 @@ export function createFeatureServices(cluster: ClusterServices) {
   services.lifecycle.add(createLinkWatch(services));
   services.lifecycle.add(createDiskAlerts(services));
   declarePoolGauges(services);
-  return services;
+  return { ...services, ...createDataSetServices(services) };
+}
+
+function createDataSetServices(services: ReturnType<typeof createNamedServices>) {
+  const { lifecycle } = services;
+  const demand = lifecycle.add(createDemand(services));
+  lifecycle.add(createKeeping(services));
+  lifecycle.add(createUpkeep(services));
+  return { dropSpareData: spareCopies({ ...services, demand }) };
 }
 
 function createGroupServices(cluster: ClusterServices) {
@@ -57,6 +70,8 @@ function createGroupServices(cluster: ClusterServices) {
   const groupDriver = lifecycle.add(createGroupDriver({ ...services, groupAdvancer }));
   lifecycle.add(createGangWatch({ ...services, groupDriver }));
   const readSource = createSourceReader(services);
+  // Before the barrier, so that no rank of a gang starts while another lacks its data.
+  services.startHooks.add(createDataHook(services));
   services.startHooks.add(createNoteFilesHook(services, readSource));
   services.startHooks.add(createGangBarrier(services));
   services.startHooks.add(createGangCleanupHook(services));

@@ -34,6 +34,7 @@ import { createRpc } from "./membership/rpc.ts";
 import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts";
 import { createCleanupIndex, type CleanupIndex } from "./replica/cleanup-index.ts";
 import { withClusterTypes } from "./replica/cluster-types.ts";
+import { createDataIndex } from "./replica/data-index.ts";
 import { createGoneNumbers, type GoneNumbers } from "./replica/gone-numbers.ts";
 import { createLargeRecords, type LargeRecords } from "./replica/large-records.ts";
 import { createNamedIndex, type NamedIndex } from "./replica/named-index.ts";
@@ -60,6 +61,8 @@ export interface NodeCallbacks {
   shutOut(): void;
   /** Deletes a key's expired task before this node votes on the key's next one. */
   dropExpiredKey(next: TaskRecord): Promise<void>;
+  /** Joins records from other nodes with the local ones. */
+  mergeRecords(records: readonly TaskRecord[]): Promise<unknown>;
 }
 
 /** Each wraps the network of the one before it. */
@@ -113,6 +116,8 @@ export function createNodeServices(
     summaries,
     named,
     typeVersions,
+    dataIndex: lifecycle.add(createDataIndex({ hash: ports.hash, replica, named })),
+    mergeRecords: callbacks.mergeRecords,
     noticeIndex: lifecycle.add(createNoticeIndex(named, () => ports.clock.now())),
     statsHistory: lifecycle.add(createStatsHistory(ports.clock)),
     secrets,

@@ -2,6 +2,9 @@ import type { TaskId } from "../core/ids.ts";
 import type { Progress } from "../core/task/to-view.ts";
 import { createCopies } from "./copies/copies.ts";
 import { createDeletionNotes } from "./copies/deletion-notes.ts";
+import { createDataFetcher } from "./data-trees/fetcher.ts";
+import { createManifests } from "./data-trees/manifests.ts";
+import { createDataTrees } from "./data-trees/trees.ts";
 import { createClaimAhead } from "./dispatch/claim-ahead.ts";
 import { createClaimer } from "./dispatch/claimer.ts";
 import { createCompleter } from "./dispatch/complete.ts";
@@ -40,6 +43,7 @@ import { createMerger } from "./replication/merge-records.ts";
 import { createCleaner } from "./retention/cleaner.ts";
 import { createCollector } from "./retention/collect.ts";
 import { createDiskWarning } from "./retention/disk-warning.ts";
+import type { Freeing } from "./retention/expendable.ts";
 import { createExpiredKeys } from "./retention/expired-keys.ts";
 import { createLocalResults } from "./retention/local-results.ts";
 import { createShortage, type Shortage } from "./retention/shortage.ts";
@@ -61,6 +65,7 @@ export type TaskServices = ReturnType<typeof createTaskServices>;
 export interface TaskCallbacks {
   /** A task on this node has reported its progress. */
   progressed(id: TaskId, progress: Progress): void;
+  readonly dropSpareData: Freeing;
 }
 
 export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks) {
@@ -76,7 +81,9 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
   const deletionNotes = lifecycle.add(createDeletionNotes(retention));
   const space = { ...retention, localResults: createLocalResults(retention, deletionNotes.add) };
   const cleaner = lifecycle.add(createCleaner(space));
-  const shortage: Shortage = lifecycle.add(createShortage(space));
+  const shortage: Shortage = lifecycle.add(
+    createShortage({ ...space, dropSpareData: callbacks.dropSpareData }),
+  );
   lifecycle.add(createDiskWarning(space));
   lifecycle.add(createLogLimits(running));
 
@@ -97,6 +104,7 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
 
   return {
     ...replication,
+    ...createTreeServices(running),
     creator,
     cleaner,
     copies,
@@ -107,6 +115,13 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
     editor,
     checkpoints: createCheckpoints(replication),
   };
+}
+
+function createTreeServices(node: NodeServices & { readonly makeRoom: MakeRoom }) {
+  const manifests = createManifests(node);
+  const dataTrees = createDataTrees({ ...node, manifests });
+  const dataFetcher = node.lifecycle.add(createDataFetcher({ ...node, manifests, dataTrees }));
+  return { manifests, dataTrees, dataFetcher };
 }
 
 /**

@@ -26,7 +26,7 @@ export async function makeDataDirectory(path: string): Promise<void> {
 }
 
 /** With `task_user`, tasks pass through these, and `local/task-user.ts` sets their modes. */
-const taskDirectories = ["results", "history"];
+const taskDirectories = ["results", "history", "datasets"];
 /** `web/` is absent, because the node serves it to everybody. */
 const nodeDirectories = [
   "store",

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { createNodeCipher } from "../adapters/cipher-node/cipher-node.ts";
 import { createSystemClock } from "../adapters/clock-system/clock-system.ts";
 import { createCourier } from "../adapters/courier-nodemailer/courier-nodemailer.ts";
+import { createDiskDataStore } from "../adapters/files-disk/data/data-store.ts";
 import { createDiskFiles } from "../adapters/files-disk/files-disk.ts";
 import { createShellDirectories } from "../adapters/files-disk/shell-directories.ts";
 import { assertCanListen } from "../adapters/http-fastify/bind.ts";
@@ -285,6 +286,7 @@ async function openPorts(
     drivers: await openDrivers({ ...driverContext, nodeId, taskUser: user }),
     shareJoinToken: (name, token) => shareJoinToken(config, name, token),
     files: createDiskFiles({ log, clock }, { dataDirectory, taskOwner: user }),
+    data: createDiskDataStore({ dataDirectory, hasTaskUser: user !== undefined }),
     shellDirectories: createShellDirectories({ dataDirectory, nodeId, taskOwner: user, secret }),
     types: typesPerTurn(plugins.types.addTo(openTypes({ clock, log }, config))),
     log,

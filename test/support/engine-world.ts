@@ -17,6 +17,7 @@ import { sha256 } from "../../src/node/sha256.ts";
 import type { Store } from "../../src/ports/store.ts";
 import { createFakeAccounts } from "../doubles/accounts.ts";
 import { createManualClock, type ManualClock } from "../doubles/manual-clock.ts";
+import { createMemoryDataStore, type MemoryDataStore } from "../doubles/memory-data-store.ts";
 import { createMemoryFiles, type MemoryFiles } from "../doubles/memory-files.ts";
 import { createMemoryKeyring } from "../doubles/memory-keyring.ts";
 import { createMemoryRunner, type MemoryRunner } from "../doubles/memory-runner.ts";
@@ -33,6 +34,7 @@ export interface EngineWorld {
   readonly clock: ManualClock;
   readonly runner: MemoryRunner;
   readonly files: MemoryFiles;
+  readonly data: MemoryDataStore;
   readonly store: Store;
   readonly metrics: PlainMetrics;
   readonly log: SilentLog;
@@ -80,11 +82,20 @@ export async function createEngineWorld(
   );
   const log = createSilentLog();
   const metrics = createPlainMetrics();
-  const lasting = { types, clock, runner, files, store, metrics, log };
+  const lasting = {
+    types,
+    clock,
+    runner,
+    files,
+    data: createMemoryDataStore({ clock }),
+    store,
+    metrics,
+    log,
+  };
   return start({ ...lasting, directory, wrap, last: {} }, options);
 }
 
-type Lasting = "types" | "clock" | "runner" | "files" | "store" | "metrics" | "log";
+type Lasting = "types" | "clock" | "runner" | "files" | "data" | "store" | "metrics" | "log";
 type Ground = Pick<EngineWorld, Lasting> & {
   readonly directory: string;
   readonly wrap: (ports: EnginePorts) => EnginePorts;
@@ -98,6 +109,7 @@ async function start(ground: Ground, options: Partial<EngineOptions>): Promise<E
     clock,
     runner,
     files,
+    data: ground.data,
     store,
     log,
     metrics,

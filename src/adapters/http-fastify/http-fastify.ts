@@ -28,6 +28,7 @@ import { serveBackup } from "./routes/backup.ts";
 import { serveBlobs } from "./routes/blobs.ts";
 import { serveBulk } from "./routes/bulk.ts";
 import { serveChannels } from "./routes/channels.ts";
+import { serveDataSets } from "./routes/data-sets.ts";
 import { serveDescription } from "./routes/description.ts";
 import { serveEdits } from "./routes/edit.ts";
 import { serveEvents } from "./routes/events.ts";
@@ -242,6 +243,7 @@ async function serveResources(
   serveStats(app, routeDeps);
   serveAccess(app, routeDeps);
   serveSecrets(app, routeDeps);
+  await serveDataSets(app, routeDeps);
   servePools(app, routeDeps);
   serveChannels(app, routeDeps);
   serveHookList(app, routeDeps);

@@ -50,6 +50,12 @@ export const userFieldFlags = {
     summary:
       "If an attempt does not succeed, save this file, directory or glob for the next attempt or a retry; repeatable. Pass '' for none.",
   },
+  data: {
+    kind: "texts",
+    value: "NAME[@VERSION][:PATH]",
+    summary:
+      "Read this data set, at PATH or else at NAME, and at $BLANKET_DATA_<PATH>; repeatable.",
+  },
   pool: {
     kind: "text",
     value: "POOL",
@@ -174,6 +180,7 @@ const readers: {
   killGrace: (flags) =>
     ifGiven(flags["kill-grace"], (text) => readDurationFlag("--kill-grace", text) / 1_000),
   checkpointPaths: ({ checkpoint }) => checkpoint && readGlobs(checkpoint),
+  data: ({ data }) => data?.filter((text) => text !== ""),
   onLost: (flags) => ifGiven(flags["on-lost"], readOnLost),
   retries: ({ retries }) =>
     ifGiven(retries, (text) => readWholeNumber("--retries", text, 0, limits.attemptsMax - 1)),

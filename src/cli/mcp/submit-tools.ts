@@ -79,6 +79,7 @@ function optionArguments(isRestricted: boolean): Readonly<Record<string, object>
     killGrace: !isRestricted && text("The time between SIGTERM and SIGKILL, such as 2m."),
     checkpointPaths:
       !isRestricted && texts("Paths to keep for the next attempt or a retry, such as ckpt/."),
+    data: !isRestricted && texts("Data sets to read, each as NAME[@VERSION][:PATH]."),
     labels: false,
     priority: false,
     notBefore: false,

@@ -53,6 +53,7 @@ const taskWriters: Writers<TemplateView> = {
   ports: as("ports"),
   outputs: as("outputs"),
   checkpointPaths: as("checkpoint_paths"),
+  data: as("data"),
   oomPolicy: as("oom_policy"),
   gpuMemory: as("gpu_memory"),
   gpuModel: as("gpu_model"),

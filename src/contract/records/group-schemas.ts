@@ -4,6 +4,7 @@ import { listOf } from "../schema/list-of.ts";
 import {
   cause,
   count,
+  dataUses,
   fileReference,
   milliseconds,
   namedTexts,
@@ -132,6 +133,7 @@ const workflow = Type.Object({
   given: Type.Optional(Type.Object({ ...Type.Partial(userFields).properties, tags: texts })),
   timeoutMs: Type.Optional(milliseconds),
   maxRuns: Type.Optional(count),
+  data: Type.Optional(dataUses),
 });
 
 const needs = Type.Object({

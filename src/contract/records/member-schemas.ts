@@ -1,5 +1,6 @@
 import Type from "typebox";
 
+import type { DataTransfer } from "../../core/membership/data-facts.ts";
 import type { Wake } from "../../core/membership/member.ts";
 import type { GpuCard } from "../../core/resources/gpus.ts";
 import {
@@ -52,6 +53,14 @@ const wake = Type.Object({
   failures: count,
   until: Type.Number(),
   declined: Type.Optional(texts),
+});
+
+const transfer = Type.Object({
+  id: text,
+  state: Type.Unsafe<DataTransfer["state"]>(text),
+  missingBytes: count,
+  totalBytes: count,
+  problem: Type.Optional(text),
 });
 
 const group = Type.Object({ tags: texts, slots: count, isExternal: Type.Optional(Type.Boolean()) });
@@ -114,6 +123,9 @@ const member = Type.Object({
     ),
   ),
   absentDirectories: Type.Optional(texts),
+  data: Type.Optional(
+    Type.Object({ held: texts, transfers: Type.Immutable(Type.Array(transfer)) }),
+  ),
   absentAccounts: Type.Optional(texts),
   absentHomes: Type.Optional(texts),
   awaitsIsolation: Type.Optional(Type.Boolean()),

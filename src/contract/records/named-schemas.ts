@@ -7,6 +7,7 @@ import { listOf } from "../schema/list-of.ts";
 import type { Agrees } from "../schema/type-equality.ts";
 import {
   count,
+  dataTree,
   fileReference,
   milliseconds,
   namedTexts,
@@ -145,6 +146,27 @@ const accounts = Type.Object({
   exposedGeneration: Type.Optional(count),
 });
 
+const dataSet = Type.Object({
+  last: count,
+  owner: Type.Optional(text),
+  account: Type.Optional(text),
+  isShared: flag,
+});
+
+const dataVersion = Type.Object({
+  name: text,
+  version: count,
+  tree: dataTree,
+  manifest: Type.Object({ sha256: text, sizeBytes: count }),
+  files: count,
+  bytes: count,
+  account: Type.Optional(text),
+  createdAt: milliseconds,
+  createdBy: text,
+  keepers: listOf(nodeId),
+  damage: Type.Optional(listOf(Type.Object({ node: nodeId, ...range, path: text }))),
+});
+
 const values = Type.Object({
   secret,
   schedule,
@@ -153,6 +175,8 @@ const values = Type.Object({
   pause: Type.Object(changed),
   restore,
   accounts,
+  "data-set": dataSet,
+  "data-version": dataVersion,
   "unfinished-paths": listOf(
     Type.Object({ pathHash: text, account: Type.Optional(text), finishedAt: milliseconds }),
   ),

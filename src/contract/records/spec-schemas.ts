@@ -2,6 +2,7 @@ import Type from "typebox";
 
 import type { TaskCause } from "../../core/causes.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { type DataTree, dataTreePattern } from "../../core/spec/data-use.ts";
 
 // The parts of a task's spec, as stored and sent: do not rename their fields.
 
@@ -52,6 +53,19 @@ export const fileReference = Type.Object({
   ),
 });
 
+export const dataTree = Type.Unsafe<DataTree>(Type.String({ pattern: dataTreePattern }));
+
+export const dataUses = Type.Immutable(
+  Type.Array(
+    Type.Object({
+      name: text,
+      version: Type.Optional(count),
+      path: text,
+      tree: Type.Optional(dataTree),
+    }),
+  ),
+);
+
 export const userFields = Type.Object({
   name: Type.Optional(text),
   labels: Type.Optional(namedTexts),
@@ -78,6 +92,7 @@ export const userFields = Type.Object({
   outputs: Type.Optional(texts),
   killGraceMs: Type.Optional(milliseconds),
   checkpointPaths: Type.Optional(texts),
+  data: Type.Optional(dataUses),
   resources: Type.Optional(resources),
   oomPolicy: Type.Optional(Type.Union([Type.Literal("kill"), Type.Literal("continue")])),
   gpuMemory: Type.Optional(count),

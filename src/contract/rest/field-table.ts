@@ -9,6 +9,7 @@ import type { RestFieldName } from "../../core/spec/user-fields.ts";
 import { Rfc3339 } from "../routes/shared.ts";
 import { notifySchema, readNotify } from "../schema/notify.ts";
 import { invalid } from "../schema/text-checks.ts";
+import { dataField } from "./data-field.ts";
 import { parseDriver, parseDriverOption, parseImage } from "./driver-fields.ts";
 import { resourceFields } from "./resource-fields.ts";
 import { refuse, restField, scalarMap } from "./rest-field.ts";
@@ -117,6 +118,7 @@ export const restFields = {
   }),
   ...streamFields,
   ...stopFields,
+  data: restField(dataField),
   notify: restField({
     field: "notify",
     body: notifySchema,

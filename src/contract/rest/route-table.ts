@@ -3,6 +3,7 @@ import type * as backup from "../routes/backup.ts";
 import type * as blobs from "../routes/blobs.ts";
 import type * as bulk from "../routes/bulk.ts";
 import type * as channels from "../routes/channels.ts";
+import type * as dataSets from "../routes/data-sets.ts";
 import type * as description from "../routes/description.ts";
 import type * as edit from "../routes/edit.ts";
 import type * as events from "../routes/events.ts";
@@ -35,6 +36,7 @@ type Modules =
   | typeof blobs
   | typeof bulk
   | typeof channels
+  | typeof dataSets
   | typeof description
   | typeof edit
   | typeof events

@@ -48,6 +48,7 @@ const taskKeys = {
       description: "Replaces the type's checkpoint_paths.",
     }),
   ),
+  data: Type.Optional(Type.Array(Type.String(), { description: "Added to the type's data sets." })),
   retries: integer("Overrides the type's number of retries."),
   on_lost: choice(["hold", "rerun", "skip"], "Overrides the type's on_lost."),
   notify: Type.Optional(notifyTable),

@@ -255,6 +255,13 @@ export const taskTypeSchema = Type.Object(
           "Files, directories or globs that are saved for the next attempt when one ends without success. Default: none.",
       }),
     ),
+    data: Type.Optional(
+      Type.Array(Type.String(), {
+        maxItems: limits.dataUsesMax,
+        description:
+          "The data sets that the command reads, each as NAME[@VERSION][:PATH]. Default: none.",
+      }),
+    ),
     outputs: Type.Optional(
       Type.Array(Type.String({ holds: "path" }), {
         maxItems: limits.outputPatternsMax,

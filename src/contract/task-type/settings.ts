@@ -55,6 +55,7 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     ...(document.notify && { notify: readNotify(fromNotifyTable(document.notify), note) }),
     ...readOutputs(document, note),
     ...readCheckpointPaths(document, note),
+    ...readData(document, note),
     ...readResourceKeys(document, note),
     ...readDriver(document),
   };
@@ -129,6 +130,10 @@ function readCheckpointPaths(
   note: Note,
 ): Pick<Settings, "checkpointPaths"> {
   return checkpointPaths ? readAsSubmitted("checkpoint_paths", { checkpointPaths }, note) : {};
+}
+
+function readData({ data }: TaskTypeDocument, note: Note): Pick<Settings, "data"> {
+  return data ? readAsSubmitted("data", { data }, note) : {};
 }
 
 function readLabels({ labels }: TaskTypeDocument, note: Note): Pick<Settings, "labels"> {

@@ -41,6 +41,7 @@ export const optionKeys = {
     schedule: "checkpoint_paths",
     also: ["checkpoint", "checkpoints"],
   },
+  data: { type: "data", schedule: "data", also: ["dataset", "datasets", "data_sets"] },
   onLost: { type: "on_lost", schedule: "on_lost" },
   retries: { type: "retry.attempts", schedule: "retries", also: ["retry", "attempts"] },
   cwd: {

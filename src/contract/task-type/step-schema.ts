@@ -114,6 +114,7 @@ export const stepSchema = Type.Object(
     timeout: typeKeys.timeout,
     kill_grace: typeKeys.kill_grace,
     checkpoint_paths: typeKeys.checkpoint_paths,
+    data: typeKeys.data,
     tags: typeKeys.tags,
     priority: typeKeys.priority,
     description: typeKeys.description,

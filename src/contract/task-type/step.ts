@@ -8,6 +8,7 @@ import { packConflict } from "../../core/pack/refusals.ts";
 import { pickGpuOptions } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { checkCheckpointPaths } from "../../core/spec/checkpoint-option.ts";
+import { mergeData } from "../../core/spec/data-use.ts";
 import { mayRunAfterFailure } from "../../core/spec/dependency.ts";
 import { isTypeName, typeNameAdvice } from "../../core/spec/type-name.ts";
 import { changeUserFields, notForSensors } from "../../core/spec/user-fields.ts";
@@ -256,6 +257,7 @@ function withDefaults(workflow: Settings, source: StepSource): Settings {
     ...(table.kill_grace !== undefined && { killGraceMs: own.killGraceMs }),
     ...(own.checkpointPaths && { checkpointPaths: own.checkpointPaths }),
     ...mergeResources(workflow.resources, own.resources),
+    ...mergeData(workflow.data, own.data),
     ...readDriver(table, workflow),
     description: own.description,
     documentation: "",
@@ -288,6 +290,7 @@ function givenSettings(
     }),
     ...(own.cwd !== undefined && { cwd: own.cwd }),
     ...(own.labels && { labels: own.labels }),
+    ...(own.data && { data: own.data }),
     ...(own.resources && { resources: own.resources }),
     ...gpuSettings(own),
   };

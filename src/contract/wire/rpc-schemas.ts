@@ -7,6 +7,7 @@ import { sheet, span } from "../records/hours-schemas.ts";
 import { keyring } from "../records/keyring-schema.ts";
 import {
   count,
+  dataTree,
   fileReference,
   milliseconds,
   namedTexts,
@@ -182,6 +183,12 @@ export const question = Type.Union([
     attempt: count,
     text: Type.Optional(text),
     files: Type.Optional(Type.Immutable(Type.Array(text))),
+  }),
+  Type.Object({
+    kind: Type.Literal("keep-data"),
+    tree: dataTree,
+    manifest: Type.Object({ sha256: text, sizeBytes: count }),
+    sources: listOf(nodeId),
   }),
   Type.Object({ kind: Type.Literal("leave") }),
   Type.Object({ kind: Type.Literal("evacuation") }),
@@ -385,6 +392,11 @@ export const answer = Type.Union([
       files: count,
       problem: Type.Optional(text),
     }),
+  }),
+  Type.Object({
+    kind: Type.Literal("keeping-data"),
+    state: Type.Enum(["whole", "fetching", "stalled"]),
+    missingBytes: count,
   }),
   // Success, without a result.
   Type.Object({ kind: Type.Literal("done") }),

@@ -53,6 +53,7 @@ const inheritedFields = fieldsWhere({
   outputs: false,
   killGraceMs: false,
   checkpointPaths: false,
+  data: false,
   resources: false,
   oomPolicy: false,
   gpuMemory: false,

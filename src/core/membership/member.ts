@@ -6,6 +6,7 @@ import type { GpuCards } from "../resources/gpus.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { Occupancy, Room } from "../resources/room.ts";
 import type { Build, Installation } from "./build.ts";
+import type { DataFacts } from "./data-facts.ts";
 import type { AutoSlots, DiskWarning, Fence } from "./health.ts";
 
 /** The workers of one node that have the same tags. */
@@ -128,6 +129,8 @@ export interface Member {
   readonly fences?: readonly Fence[];
   /** The `directoryDigest` of directories that waiting tasks need, and that it lacks. */
   readonly absentDirectories?: readonly string[];
+  /** Absent until it has had a copy of a data set. */
+  readonly data?: DataFacts;
   /** The people who have unfinished tasks or schedules, and no listed account on it. */
   readonly absentAccounts?: readonly string[];
   /** Those who have an account on it, but no home directory. */

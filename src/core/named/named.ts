@@ -99,6 +99,8 @@ function featuresOfKind(named: NamedHeader): readonly string[] {
 /**
  * The uploads that a value refers to. As the spec's files, they are kept on the record's voters.
  */
-function filesOf({ schedule, type }: Partial<NamedValues>): readonly FileReference[] {
+function filesOf(values: Partial<NamedValues>): readonly FileReference[] {
+  const { schedule, type, "data-version": version } = values;
+  if (version !== undefined) return [{ path: "manifest", ...version.manifest }];
   return schedule?.definition.task.files ?? type?.includes ?? [];
 }

@@ -1,3 +1,4 @@
+import type { DataSet, DataVersion } from "../data/data-set.ts";
 import type { Isolation } from "../membership/isolation.ts";
 import type { UnfinishedPath } from "../output/creates.ts";
 import type { Pool } from "../pool/pool.ts";
@@ -58,6 +59,8 @@ export type NamedValues = {
   readonly restore: Restore;
   readonly accounts: Isolation;
   readonly "unfinished-paths": readonly UnfinishedPath[];
+  readonly "data-set": DataSet;
+  readonly "data-version": DataVersion;
 };
 
 export type NamedKind = keyof NamedValues;

@@ -46,6 +46,7 @@ const laterFields = {
   // Since 0.5.0.
   killGrace: null,
   checkpointPaths: [],
+  data: [],
 };
 
 interface Archived {

@@ -1,5 +1,7 @@
+import type { Wanted } from "../data/wanted.ts";
 import { isTaskId, type TaskId } from "../ids.ts";
 import type { CallerLimits } from "../rights/rights.ts";
+import { type DataTree, isDataTree } from "../spec/data-use.ts";
 import { type StreamRequest, streamVerbs } from "../stream/request.ts";
 import type { ArchivePart, ByteRange, ItemPart, LogStream } from "../task/results.ts";
 
@@ -34,6 +36,8 @@ export type BulkRequest =
       readonly start: number;
       readonly end: number;
     }
+  /** Files of a data set, as frames. The response ends at the first that the node lacks. */
+  | ({ readonly kind: "data"; readonly tree: DataTree } & Wanted)
   /** Frames in both directions. */
   | ({ readonly kind: "stream" } & StreamRequest)
   /** Attached workers, which exist for as long as the stream stays open. */
@@ -48,6 +52,7 @@ export function readBulkRequest(head: unknown): BulkRequest | undefined {
   const { kind, sha256, tags, count }: Fields = head;
   if (kind === "blob" && typeof sha256 === "string") return { kind, sha256 };
   if (kind === "slice") return readSliceRequest(head);
+  if (kind === "data") return readDataRequest(head);
   if (kind === "workers" && isStringArray(tags) && typeof count === "number") {
     return { kind, tags, count };
   }
@@ -60,6 +65,12 @@ function readSliceRequest({ sha256, start, end }: Fields): BulkRequest | undefin
   if (typeof sha256 !== "string" || typeof start !== "number" || typeof end !== "number")
     return undefined;
   return 0 <= start && start < end ? { kind: "slice", sha256, start, end } : undefined;
+}
+
+function readDataRequest({ tree, ranges, offset }: Fields): BulkRequest | undefined {
+  if (typeof tree !== "string" || !isDataTree(tree) || typeof offset !== "number") return undefined;
+  const isValid = Array.isArray(ranges) && ranges.every(isByteRange) && isByteRange([0, offset]);
+  return isValid ? { kind: "data", tree, ranges, offset } : undefined;
 }
 
 function readTaskRequest({

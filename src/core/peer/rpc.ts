@@ -1,5 +1,6 @@
 import type { AccessToken } from "../access/access-token.ts";
 import type { Keyring } from "../access/keyring.ts";
+import type { ManifestBlob } from "../data/data-set.ts";
 import type { ErrorCode, ErrorDetails } from "../errors.ts";
 import type { GpuReport } from "../gpu/view.ts";
 import type { ChangedSource, SourcesQuery } from "../group/source-files.ts";
@@ -14,6 +15,7 @@ import { type TaskRecord, type Stamps } from "../record/record.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
 import type { CheckpointPlace } from "../spec/checkpoint.ts";
+import type { DataTree } from "../spec/data-use.ts";
 import type { FileReference } from "../spec/file-reference.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import type { CheckContext, PlainSubmission } from "../spec/submission.ts";
@@ -135,6 +137,13 @@ export type NodeRequest =
       readonly createdAt: number;
       readonly tail: LogTail;
     }
+  /** Has the called node fetch a tree, and pin it. Responds with `keeping-data`. */
+  | {
+      readonly kind: "keep-data";
+      readonly tree: DataTree;
+      readonly manifest: ManifestBlob;
+      readonly sources: readonly NodeId[];
+    }
   /** Reads a kept log tail. Responds with `tail`. */
   | { readonly kind: "tail"; readonly id: TaskId }
   /** Validates a submission against a task type that the caller lacks. Responds with `spec`. */
@@ -231,6 +240,11 @@ export type RpcResponse =
     }
   | { readonly kind: "results"; readonly found?: RemoteResult; readonly tarBytes?: number }
   | { readonly kind: "holding"; readonly heldBytes: number; readonly spareBytes: number }
+  | {
+      readonly kind: "keeping-data";
+      readonly state: "whole" | "fetching" | "stalled";
+      readonly missingBytes: number;
+    }
   | { readonly kind: "account"; readonly exists: boolean }
   | { readonly kind: "directory"; readonly localId?: string; readonly isAbsent?: true }
   | { readonly kind: "tail"; readonly tail?: LogTail }

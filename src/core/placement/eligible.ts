@@ -1,12 +1,17 @@
 import { keeperDriverName } from "../driver/names.ts";
+import { dataFeature } from "../features.ts";
 import { amountOf } from "../resources/resources.ts";
 import { type Needs, hasOwnSecrets } from "../spec/needs.ts";
 import { isSubmittedType } from "../spec/submitted-file.ts";
 
-/** Undefined if any worker will do. An external worker gets no person's task, file or secret. */
+/**
+ * Undefined if any worker will do. An external worker gets no person's task, and none with a file,
+ * a secret or a data set.
+ */
 export function wantedDriver(needs: Needs): string | undefined {
   const { type, driver, account } = needs;
-  const needsNode = account !== undefined || isSubmittedType(type) || hasOwnSecrets(needs);
+  const isPersonal = account !== undefined || isSubmittedType(type) || hasOwnSecrets(needs);
+  const needsNode = isPersonal || needs.requires?.includes(dataFeature) === true;
   return driver ?? (needsNode ? keeperDriverName : undefined);
 }
 

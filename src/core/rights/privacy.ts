@@ -105,6 +105,7 @@ const emptyFields: Omit<TaskView, keyof PublicFields> = {
   outputs: [],
   killGrace: null,
   checkpointPaths: [],
+  data: [],
   oomPolicy: null,
   image: null,
   driverOptions: {},

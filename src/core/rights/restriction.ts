@@ -237,6 +237,7 @@ export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free
     "the files can decide what the next attempt runs",
     ", or set checkpoint_paths in the type's file",
   ),
+  data: never("its type decides what the command reads", ", or set data in the type's file"),
   tty: ofStreams,
   interactive: ofStreams,
   here: ofStreams,

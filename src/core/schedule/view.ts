@@ -3,6 +3,7 @@ import { personOf } from "../access/person.ts";
 import { scheduleOwner } from "../older-data/schedule-creator.ts";
 import { type ResourcesView, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import { dataUseText } from "../spec/data-use.ts";
 import {
   type ListedUpload,
   listedUploads,
@@ -22,11 +23,12 @@ export const scheduleStates = ["ACTIVE", "PAUSED", "HELD", "FINISHED"] as const;
 /** A schedule's task as `POST /task/` takes it, and the files that were uploaded with it. */
 export type TemplateView = Omit<
   TaskTemplate,
-  "timeoutMs" | "killGraceMs" | "files" | "notify" | "resources"
+  "timeoutMs" | "killGraceMs" | "files" | "notify" | "resources" | "data"
 > &
   CronFields & {
     readonly notify?: NotifyView;
     readonly resources?: ResourcesView;
+    readonly data?: readonly string[];
     /** In seconds. */
     readonly timeout?: number;
     /** In seconds. */
@@ -152,7 +154,7 @@ export function toScheduleView(
 /** Parsing the result gives the same definition. Nothing in it is masked. */
 export function toDefinitionView(definition: ScheduleDefinition): DefinitionView {
   const { when, timezone, overlap, catchUp, keepRuns, startAt, endAt } = definition;
-  const { timeoutMs, killGraceMs, files, notify, resources, ...task } = definition.task;
+  const { timeoutMs, killGraceMs, files, notify, resources, data, ...task } = definition.task;
   const listed = listedUploads(files.filter(({ isEnvironment }) => !isEnvironment));
   const uploads = listed.map(({ sizeBytes: _size, ...upload }) => upload);
   return {
@@ -165,6 +167,7 @@ export function toDefinitionView(definition: ScheduleDefinition): DefinitionView
       ...(killGraceMs === undefined ? {} : { killGrace: killGraceMs / 1_000 }),
       ...(notify && { notify: toNotifyView(notify) }),
       ...(resources && { resources: toResourcesView(resources) }),
+      ...(data && { data: data.map(dataUseText) }),
       ...(sealedEnvironmentOf({ files }) && { hasSealedEnvironment: true }),
       ...secretNamesField({ files }),
       ...(uploads.length === 0 ? {} : { uploads }),

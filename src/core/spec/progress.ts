@@ -1,4 +1,5 @@
 import type { NodeId, TaskId } from "../ids.ts";
+import type { DataUse } from "./data-use.ts";
 import type { FileReference } from "./file-reference.ts";
 import type { GangTry } from "./gang-try.ts";
 import type { NotifyRule } from "./notify-rule.ts";
@@ -18,6 +19,8 @@ export type WorkflowSpec = {
   readonly given?: Readonly<Partial<UserFields>> & { readonly tags: readonly string[] };
   readonly timeoutMs?: number;
   readonly maxRuns?: number;
+  /** The data sets of all steps, which cannot be removed until the run has ended. */
+  readonly data?: readonly DataUse[];
 };
 
 /** Links a member to its group. */

@@ -17,6 +17,7 @@ import { withImpliedGpu } from "../resources/gpu-options.ts";
 import type { ArraySpec } from "./array.ts";
 import { assertCheckpointFits } from "./checkpoint-option.ts";
 import type { CleanupRule, CleanupOf } from "./cleanup-rule.ts";
+import { assertUsesApart } from "./data-use.ts";
 import type { Dependency } from "./dependency.ts";
 import { type FileReference, hasTimes, undated, type LocalDirectory } from "./file-reference.ts";
 import type { Needs } from "./needs.ts";
@@ -210,6 +211,7 @@ export function withOptionsApplied(given: TaskSpec): TaskSpec {
     ...(given.outputs?.length === 0 && { outputs: null }),
   });
   assertCheckpointFits(spec);
+  if (spec.data) assertUsesApart(spec.data);
   const { retries, retry, stdin, files, labels = {} } = spec;
   if (
     stdin !== undefined &&

@@ -1,6 +1,7 @@
 import type { TaskDriver } from "../driver/choice.ts";
 import {
   checkpointPathsFeature,
+  dataFeature,
   gpuCardsFeature,
   gpuSharesFeature,
   killGraceFeature,
@@ -17,6 +18,7 @@ import {
   withoutGpuShare,
 } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import { type DataUse, dataUseText } from "./data-use.ts";
 import { featuresOfRule, type NotifyRule, toNotifyView } from "./notify-rule.ts";
 
 // The options that a user sets on a task. The spec, the submission, the edit and the view are all
@@ -62,6 +64,8 @@ export interface UserFields extends TaskDriver, GpuOptions {
   readonly outputs?: readonly string[];
   /** Globs of the files that the next attempt gets. Replaces the type's. Never empty in a spec. */
   readonly checkpointPaths?: readonly string[];
+  /** In a spec: the type's, with the submission's on top, each resolved. Never empty there. */
+  readonly data?: readonly DataUse[];
   /** In a spec: the type's, with the submission's keys on top. Absent if there are none. */
   readonly resources?: Resources;
   /** Absent for the default of `oomPolicyOf`. */
@@ -82,7 +86,7 @@ export type UserFieldChanges = {
 };
 
 /** A map is edited entry by entry, as in JSON Merge Patch (RFC 7396). */
-type Patch<T> = T extends NotifyRule | readonly string[]
+type Patch<T> = T extends NotifyRule | readonly unknown[]
   ? T
   : T extends object
     ? { readonly [Key in keyof T]: T[Key] | null }
@@ -126,6 +130,7 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   notify: { scope: "group", feature: "notify", isWhole: true },
   outputs: { scope: "members", feature: "outputs" },
   checkpointPaths: { scope: "members", feature: checkpointPathsFeature, canBeOff: true },
+  data: { scope: "members", feature: dataFeature, canBeOff: true },
   resources: { scope: "members", feature: "resources" },
   oomPolicy: { scope: "members", feature: oomPolicyFeature },
   gpuMemory: { scope: "members", feature: gpuCardsFeature, canBeOff: true },
@@ -172,6 +177,7 @@ export function userFieldsView(
     ...stopFieldsView(fields),
     notify: fields.notify === undefined ? null : toNotifyView(fields.notify),
     outputs: fields.outputs ?? [],
+    data: dataView(fields),
     ...resourceFieldsView(fields),
     pool: fields.concurrency?.pool ?? null,
     driver: fields.driver ?? null,
@@ -194,6 +200,10 @@ function resourceFieldsView({
     gpuModel: gpuModel ?? [],
     preemptible: preemptible === true,
   };
+}
+
+function dataView({ data = [] }: UserFields): readonly string[] {
+  return data.map(dataUseText);
 }
 
 function streamFieldsView({ tty, interactive, here, ports = [] }: UserFields) {

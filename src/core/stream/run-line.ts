@@ -1,6 +1,7 @@
 import { keeperDriverName } from "../driver/names.ts";
 import { userTags } from "../features.ts";
 import { builtInResources, toResourcesView } from "../resources/resources.ts";
+import { dataUseText } from "../spec/data-use.ts";
 import type { NotifyRule } from "../spec/notify-rule.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import type { UserFieldName } from "../spec/user-fields.ts";
@@ -53,6 +54,7 @@ function optionFlags(spec: TaskSpec): Readonly<Record<UserFieldName, readonly Fl
     ports: ports.map((port) => ["--expose", port]),
     cwd: [["--cwd", spec.here ? undefined : spec.cwd]],
     outputs: outputs.map((glob) => ["--output", glob]),
+    data: (spec.data ?? []).map((use) => ["--data", dataUseText(use)]),
     notify: spec.notify ? notifyFlags(spec.notify) : [],
     // The start of the line has these.
     tty: [],

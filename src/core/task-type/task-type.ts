@@ -4,6 +4,7 @@ import type { OomPolicy } from "../resources/oom-policy.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { ArrayLimits, InlineItems, StepItems } from "../spec/array.ts";
 import type { CleanupRule } from "../spec/cleanup-rule.ts";
+import type { DataUse } from "../spec/data-use.ts";
 import type { StepCondition } from "../spec/dependency.ts";
 import type { NotifyRule } from "../spec/notify-rule.ts";
 import type { PoolRule } from "../spec/pool-rule.ts";
@@ -45,7 +46,8 @@ interface TypeCleanup extends CleanupRule {
 }
 
 /** The validated contents of one task type file (docs/task-type-keys.md). */
-export interface TaskType extends TypeDriver, GpuOptions, Pick<UserFields, "cwd" | "labels"> {
+export interface TaskType
+  extends TypeDriver, GpuOptions, Pick<UserFields, "cwd" | "labels" | "data"> {
   readonly name: string;
   readonly command: Template;
   /** `bash`, or any program that can be run as `X -c command`. */
@@ -65,6 +67,7 @@ export interface TaskType extends TypeDriver, GpuOptions, Pick<UserFields, "cwd"
   readonly timeoutMs: number;
   readonly killGraceMs: number;
   readonly checkpointPaths?: readonly string[];
+  readonly data?: readonly DataUse[];
   /** Sorted and deduplicated. */
   readonly tags: readonly string[];
   readonly priority: number;

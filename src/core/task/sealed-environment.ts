@@ -95,6 +95,7 @@ const placementFields: ReadonlySet<string> = new Set<keyof TaskEdit>([
     outputs: false,
     killGraceMs: true,
     checkpointPaths: false,
+    data: false,
     resources: true,
     oomPolicy: true,
     gpuMemory: true,

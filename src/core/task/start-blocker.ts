@@ -98,6 +98,10 @@ function lastBlocker(
   return isGroup(spec) ? { kind: "group" } : undefined;
 }
 
+export function awaitsGang(blocker: StartBlocker): boolean {
+  return blocker.kind === "restrained" && blocker.why === "gang";
+}
+
 /** The blockers that end with a change to the task, or to the record that blocks it. */
 const passiveKinds = [
   "paused",

@@ -13,7 +13,7 @@ import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { typeOfTask, whyOutlastsNode } from "../execution/wall-time.ts";
 import { workerGroups, type WorkerGroupsDeps } from "../execution/worker-groups.ts";
-import { whyAvoided } from "../health/explain-health.ts";
+import { type ExplainHealthDeps, whyAvoided } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import type { Gangs } from "../query/gangs.ts";
 import {
@@ -26,7 +26,7 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import { neverPreempted } from "../submission/check-gpus.ts";
 
-export interface ExplainRoomDeps extends WorkerGroupsDeps {
+export interface ExplainRoomDeps extends WorkerGroupsDeps, Pick<ExplainHealthDeps, "dataIndex"> {
   readonly replica: Replica;
   readonly health: Health;
   readonly gangs: Gangs;

@@ -17,6 +17,7 @@ import type { Cipher } from "../../ports/cipher.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { HostStatus, VersionInfo } from "../../ports/control/status.ts";
 import type { Courier } from "../../ports/courier.ts";
+import type { DataStore } from "../../ports/data-store.ts";
 import type { Driver } from "../../ports/driver.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Gpus } from "../../ports/gpus.ts";
@@ -57,6 +58,7 @@ export interface EnginePorts {
   /** Stores the join token where the jobs of allocations read it. */
   readonly shareJoinToken?: (allocation: string, token: string) => Promise<void>;
   readonly files: Files;
+  readonly data: DataStore;
   readonly shellDirectories?: ShellDirectories;
   readonly types: Types;
   readonly log: Log;

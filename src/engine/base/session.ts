@@ -2,6 +2,7 @@ import type { AllocationStatus } from "../../core/allocation/allocation.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { KnownCards } from "../../core/gpu/identify.ts";
 import type { NodeId } from "../../core/ids.ts";
+import type { DataFacts } from "../../core/membership/data-facts.ts";
 import type { AutoSlots, DiskWarning, Fence } from "../../core/membership/health.ts";
 import type { Temporary, Member } from "../../core/membership/member.ts";
 import type { Store } from "../../ports/store.ts";
@@ -54,6 +55,7 @@ export interface Session {
   /** Null once there has been one, because a description keeps the fields that an update omits. */
   diskWarning?: DiskWarning | null;
   absentDirectories?: readonly string[];
+  dataFacts?: DataFacts;
   accountFacts?: Pick<Member, "absentAccounts" | "absentHomes" | "awaitsIsolation">;
   autoSlots?: AutoSlots;
   powerFacts?: Pick<Member, "wakeOnLan" | "wakes" | "inhibitorProblem">;

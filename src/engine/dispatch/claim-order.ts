@@ -11,6 +11,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { withOwnFiles } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
+import type { DataIndex } from "../replica/data-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { rootTask } from "../replica/root-task.ts";
 import { sensorNodes } from "./sensor-nodes.ts";
@@ -21,6 +22,7 @@ export interface ClaimOrderDeps {
   readonly replica: Replica;
   readonly members: Members;
   readonly health: Health;
+  readonly dataIndex: DataIndex;
 }
 
 /** Decides when this node may claim a task whose node the plan leaves open, from its rank. */

@@ -10,10 +10,11 @@ import type { TaskRecord } from "../../core/record/record.ts";
 import { gangOf } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import { expiryOf } from "../../core/task/expiry.ts";
-import { endsWithChange, type StartBlocker } from "../../core/task/start-blocker.ts";
+import { awaitsGang, endsWithChange, type StartBlocker } from "../../core/task/start-blocker.ts";
 import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
 import type { AbsentDirectories } from "../execution/absent-directories.ts";
 import { declines, type WallTimeDeps } from "../execution/wall-time.ts";
+import { type AbsentDataDeps, lacksData } from "../health/absent-data.ts";
 import { lacksHome } from "../health/explain-health.ts";
 import { leftBy } from "../health/left-to-others.ts";
 import type { StartGate } from "../query/start-gate.ts";
@@ -22,7 +23,7 @@ import type { FairShare } from "./fair-share.ts";
 import { sensorNodes } from "./sensor-nodes.ts";
 import { timeLimitOf } from "./time-limit.ts";
 
-export interface WaitingDeps extends WallTimeDeps {
+export interface WaitingDeps extends WallTimeDeps, Pick<AbsentDataDeps, "dataIndex"> {
   readonly replica: Replica;
   readonly absentDirectories: AbsentDirectories;
   readonly startGate: StartGate;
@@ -142,6 +143,7 @@ function enqueue(state: State, id: TaskId): WaitingTask | undefined {
 function leavesToOthers(deps: WaitingDeps, record: TaskRecord): boolean {
   const { spec } = record.decided;
   if (deps.absentDirectories.includes(spec)) return true;
+  if (lacksData(deps, spec, deps.options.nodeId)) return true;
   if (leftBy(deps.members, record, deps.options.nodeId)) return true;
   if (lacksHome(deps, record, deps.options.nodeId)) return true;
   const nodes = spec.checksFor && sensorNodes(deps.members, spec);
@@ -151,7 +153,7 @@ function leavesToOthers(deps: WaitingDeps, record: TaskRecord): boolean {
 /** Arranges for a blocked task to be reconsidered when its blocker may have cleared. */
 function waitFor(state: State, task: LiveTask, blocker: StartBlocker): void {
   // A node that takes work again may be the one that a gang lacks.
-  if (blocker.kind === "restrained" && blocker.why === "gang") state.held.add(task.id);
+  if (awaitsGang(blocker)) state.held.add(task.id);
   if (endsWithChange(blocker)) return watchExpiry(state, task);
   switch (blocker.kind) {
     // These are reconsidered when the record changes or its recovery ends.

@@ -14,6 +14,7 @@ import { asCallersChoice, keyRefusal, pluginRefusal } from "../../core/rights/fi
 import { startsWithWrapper } from "../../core/schedule/cron-wrapper.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
 import { checkpointFiles } from "../../core/spec/checkpoint.ts";
+import { dataVariable } from "../../core/spec/data-use.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isPack } from "../../core/spec/kinds.ts";
 import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
@@ -138,6 +139,7 @@ function planAllowedRun(
   const fixed = {
     ...deps.secrets.environmentOf(type.secrets),
     ...portVariables(run.reserved?.ports),
+    ...dataVariables(ports, spec),
     ...blanketVariables(deps, served, run, directory),
   };
   const { variables: forShells, ...apart } = planShells(options, run, merged);
@@ -170,6 +172,13 @@ function planAllowedRun(
       ...ioOf(spec),
     },
   };
+}
+
+function dataVariables(ports: EnginePorts, { data = [] }: TaskSpec): Environment {
+  const resolved = data.flatMap(({ tree, ...use }) =>
+    tree ? [[dataVariable(use), ports.data.pathOf(tree)]] : [],
+  );
+  return Object.fromEntries(resolved);
 }
 
 function whyFileRefused({ record, entry }: PlannedRun, type: TaskType): string | undefined {

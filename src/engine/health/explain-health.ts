@@ -1,4 +1,5 @@
 import { runsAs } from "../../core/access/person.ts";
+import type { Reason } from "../../core/causes.ts";
 import { retryYieldMs, yieldsRetry } from "../../core/health/retry-order.ts";
 import type { NodeId } from "../../core/ids.ts";
 import {
@@ -16,46 +17,59 @@ import {
 } from "../../core/placement/local-directory.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isGang } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { mayBeLeftToOthers } from "../../core/task/left-to-others.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import { awaitsGang, type StartBlocker } from "../../core/task/start-blocker.ts";
 import type { Members } from "../membership/members.ts";
+import { type AbsentDataDeps, describeAbsence, lacksData, whyNoData } from "./absent-data.ts";
 import type { Health } from "./health.ts";
 import { leftBy } from "./left-to-others.ts";
 
-export interface ExplainHealthDeps {
-  readonly ports: Pick<EnginePorts, "hash">;
-  readonly members: Members;
+export interface ExplainHealthDeps extends AbsentDataDeps {
   readonly health: Health;
 }
 
+type LocalFilesDeps = Pick<ExplainHealthDeps, "ports" | "members">;
+
 /** Why a node leaves a task that it could run to others, as a phrase that follows its name. */
 export function whyAvoided(
-  { ports, members, health }: ExplainHealthDeps,
+  deps: ExplainHealthDeps,
   record: TaskRecord,
   node: NodeId,
 ): string | undefined {
+  const { members, health } = deps;
   const { spec } = record.decided;
   const needs = needsOf(spec);
   if (!members.eligible(needs).includes(node)) return undefined;
-  if (lacksDirectory({ ports, members }, record, node))
-    return describeNoDirectory(members, spec, node);
-  if (lacksHome({ ports, members }, record, node))
-    return `has no home directory for ${runsAs(spec)}`;
+  if (lacksDirectory(deps, record, node)) return describeNoDirectory(members, spec, node);
+  if (lacksHome(deps, record, node)) return `has no home directory for ${runsAs(spec)}`;
   const left = leftBy(members, record, node);
   if (left !== undefined) return left.why;
   const preferred = members.preferred(needs);
   const fence = fenceInForce(members.find(node)?.member.fences, needs.type);
   if (fence !== undefined && !preferred.includes(node)) return describeFence(toFenceView(fence));
-  const others = withOwnFiles({ ports, members }, record, preferred);
+  if (lacksData(deps, spec, node)) return describeAbsence(deps, spec, node);
+  const others = withOwnFiles(deps, record, preferred);
   if (!yieldsRetry(node, others, health.failedNodes.of(record))) return undefined;
   return `failed it before, and leaves it to other nodes for up to ${retryYieldMs / 1_000}s`;
 }
 
-/** Those of the nodes that have the task's directory and its person's home, and can prepare it. */
+/** Like `withLocalFiles`, and they have the task's data sets too. */
 export function withOwnFiles(
-  deps: Omit<ExplainHealthDeps, "health">,
+  deps: AbsentDataDeps,
+  record: TaskRecord,
+  nodes: readonly NodeId[],
+): readonly NodeId[] {
+  const { spec } = record.decided;
+  const local = withLocalFiles(deps, record, nodes);
+  return spec.data === undefined ? local : local.filter((node) => !lacksData(deps, spec, node));
+}
+
+/** Those of the nodes that have the task's directory and its person's home, and can prepare it. */
+export function withLocalFiles(
+  deps: LocalFilesDeps,
   record: TaskRecord,
   nodes: readonly NodeId[],
 ): readonly NodeId[] {
@@ -69,6 +83,19 @@ export function withOwnFiles(
   );
 }
 
+/** For a waiting task. A gang waits for its members, and those wait for each other. */
+export function whyAwaitsData(
+  deps: AbsentDataDeps,
+  record: TaskRecord,
+  blocker: StartBlocker | undefined,
+): Reason | undefined {
+  const { spec } = record.decided;
+  const isFree =
+    blocker === undefined || awaitsGang(blocker) || (isGang(spec) && blocker.kind === "group");
+  if (spec.data === undefined || !isFree) return undefined;
+  return whyNoData(deps, spec, withLocalFiles(deps, record, deps.members.preferred(needsOf(spec))));
+}
+
 function describeNoDirectory(members: Members, spec: TaskSpec, node: NodeId): string {
   const holder = directoryNeed(spec)?.bound?.node ?? node;
   const account = runsAs(spec);
@@ -79,11 +106,7 @@ function describeNoDirectory(members: Members, spec: TaskSpec, node: NodeId): st
 }
 
 /** Whether the node lacks the home of the task's person, and another that can run it has one. */
-export function lacksHome(
-  deps: Omit<ExplainHealthDeps, "health">,
-  record: TaskRecord,
-  node: NodeId,
-): boolean {
+export function lacksHome(deps: LocalFilesDeps, record: TaskRecord, node: NodeId): boolean {
   const { members } = deps;
   const { spec } = record.decided;
   // A gang chooses all of its nodes at once.
@@ -99,7 +122,7 @@ export function lacksHome(
 
 /** Whether the node leaves the task to others, because it lacks the task's directory. */
 export function lacksDirectory(
-  { ports, members }: Omit<ExplainHealthDeps, "health">,
+  { ports, members }: LocalFilesDeps,
   { decided: { spec } }: TaskRecord,
   node: NodeId,
 ): boolean {
@@ -149,7 +172,8 @@ function mayBeAvoided({ members, health }: ExplainHealthDeps, record: TaskRecord
         member.absentHomes?.length ||
         member.autoSlots,
     );
-  return isAffected || mayBeLeftToOthers(record) || health.failedNodes.of(record).length > 0;
+  if (isAffected || record.decided.spec.data !== undefined) return true;
+  return mayBeLeftToOthers(record) || health.failedNodes.of(record).length > 0;
 }
 
 /** The summary is one line in a table, so it explains only the first nodes. */

@@ -2,6 +2,7 @@ import { readBulkRequest, type BulkAnswer, type BulkRequest } from "../../core/p
 import { bytesOfFrames, framesOf } from "../../core/stream/frames.ts";
 import type { BulkHandler, BulkReply } from "../../ports/network.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { serveData, type ServeDataDeps } from "../data-trees/serve.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import type { Workers } from "../execution/workers.ts";
 import { encodeFindings, searchFile } from "../files/search-log.ts";
@@ -9,7 +10,7 @@ import type { Members } from "../membership/members.ts";
 import type { StreamServer } from "../streams/serve.ts";
 import { createWorkerStreamHandler } from "./worker-streams.ts";
 
-interface BulkRequestsDeps {
+interface BulkRequestsDeps extends ServeDataDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
@@ -40,6 +41,10 @@ export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
       const has = slice === undefined ? files.hasBlob : files.checkBlob;
       if (!files.isArriving(sha256) && !(await has(sha256))) return absent;
       return { head: bytes, body: files.readBlob(sha256, slice) };
+    }
+    if (request.kind === "data") {
+      const body = await serveData(deps, request);
+      return body === undefined ? absent : { head: bytes, body };
     }
     return serveResults(files, request);
   };

@@ -83,7 +83,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         keeperProblem: workers.keeperProblem() ?? "",
         ...spaceFacts(session),
         ...(session.fences && { fences: session.fences }),
-        ...(session.absentDirectories && { absentDirectories: session.absentDirectories }),
+        ...fileFacts(session),
         ...session.accountFacts,
         ...(session.autoSlots && { autoSlots: session.autoSlots }),
         ...(options.unapplied && { unapplied: options.unapplied() }),
@@ -100,6 +100,10 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
     },
     vitals: () => vitalsOf(deps, lastEvent()),
   };
+}
+
+function fileFacts({ absentDirectories, dataFacts }: Session) {
+  return { ...(absentDirectories && { absentDirectories }), ...(dataFacts && { data: dataFacts }) };
 }
 
 function vitalsOf(deps: LocalMemberDeps, lastEvent: number): Vitals {

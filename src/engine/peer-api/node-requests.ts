@@ -7,6 +7,7 @@ import { firstThatFit, fitToFrame } from "../base/frame-size.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
+import { keepData, type ServeDataDeps } from "../data-trees/serve.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
 import { hasAccount } from "../execution/absent-accounts.ts";
@@ -28,11 +29,20 @@ import type { UsageMeter } from "../stats/usage-meter.ts";
 import { localUsage } from "../stats/usage.ts";
 import type { OpenCommands } from "../streams/open-commands.ts";
 import { localSpec } from "../submission/checked-spec.ts";
+import type { ResolveDataDeps } from "../submission/resolve-data.ts";
 import { assertRetimable, type RetimeDeps } from "../tasks/amend.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { LocalStatus } from "./local-status.ts";
 
-interface NodeRequestsDeps extends GpusDeps, LocalSizesDeps, ProgressDeps, SendDeps, RetimeDeps {
+interface NodeRequestsDeps
+  extends
+    GpusDeps,
+    LocalSizesDeps,
+    ProgressDeps,
+    SendDeps,
+    RetimeDeps,
+    ServeDataDeps,
+    ResolveDataDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -226,6 +236,7 @@ const fileRequestKinds = [
   "holding",
   "keep-copy",
   "keep-tail",
+  "keep-data",
   "tail",
 ] as const;
 type FileRequest = Extract<NodeRequest, { kind: (typeof fileRequestKinds)[number] }>;
@@ -260,6 +271,8 @@ async function dispatchFiles(
     case "keep-copy":
     case "keep-tail":
       return deps.copies.receive(from, request);
+    case "keep-data":
+      return keepData(deps, request);
     case "tail": {
       const tail = await files.readTail(request.id);
       return { kind: "tail", ...(tail === undefined ? {} : { tail }) };

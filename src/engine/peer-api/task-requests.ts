@@ -81,6 +81,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   hold: true,
   "keep-copy": true,
   "keep-tail": true,
+  "keep-data": true,
   tail: true,
   holding: true,
   account: true,

@@ -15,11 +15,13 @@ import { ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { restraintOn } from "../../core/task/restraint.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Workers } from "../execution/workers.ts";
+import { lacksData } from "../health/absent-data.ts";
 import { lacksDirectory } from "../health/explain-health.ts";
 import { leftBy } from "../health/left-to-others.ts";
 import { couldRunIfAlive } from "../membership/could-run.ts";
 import { type GpusLeftDeps, gpusLeftFor } from "../membership/gpu-cap.ts";
 import type { Members } from "../membership/members.ts";
+import type { DataIndex } from "../replica/data-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 
@@ -28,6 +30,7 @@ interface GangsDeps extends GpusLeftDeps {
   readonly options: EngineOptions;
   readonly replica: Replica;
   readonly named: NamedIndex;
+  readonly dataIndex: DataIndex;
   readonly members: Members;
   readonly workers: Workers;
 }
@@ -144,7 +147,8 @@ function nodesFor(
   const isPausing = (node: NodeId) => ranks.some((rank) => rank && leftBy(members, rank, node));
   const nodes = members
     .preferred(needs)
-    .filter((node) => !lacksDirectory(deps, gang, node) && !isPausing(node));
+    .filter((node) => !lacksDirectory(deps, gang, node) && !isPausing(node))
+    .filter((node) => !lacksData(deps, gang.decided.spec, node));
   const withHome = nodes.filter((node) => hasHome(members.find(node)?.member, needs));
   return withHome.length < ranks.length ? nodes : withHome;
 }

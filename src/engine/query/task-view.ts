@@ -36,13 +36,14 @@ import {
 } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { entryOfTask, fileUnreadField } from "../files/submitted-files.ts";
-import { withHealth } from "../health/explain-health.ts";
+import { whyAwaitsData, withHealth } from "../health/explain-health.ts";
 import type { Health } from "../health/health.ts";
 import { causeOfLeaving } from "../health/left-to-others.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import { hostsOf } from "../membership/hosts.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
+import type { DataIndex } from "../replica/data-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { withBorrowedNodes } from "./borrowed-nodes.ts";
 import { showCleanups, whyCleanupBlocks } from "./cleanups.ts";
@@ -69,6 +70,7 @@ interface PresenterDeps extends NoticesDeps, GangReasonDeps, ScheduleChangesDeps
   readonly workers: Workers;
   readonly runs: Runs;
   readonly health: Health;
+  readonly dataIndex: DataIndex;
   readonly startGate: StartGate;
   readonly cleanupIndex: CleanupIndex;
   readonly memberStates: MemberStates;
@@ -258,6 +260,8 @@ function whyUnfinished(
   const blocker = blockerToShow(deps, record, state);
   const kind = blocker?.kind;
   if (kind === "type-paused" && !group) return { cause: kind, text: describePausedType(spec.type) };
+  const noData = state === "WAITING" ? whyAwaitsData(deps, record, blocker) : undefined;
+  if (noData !== undefined) return noData;
   const inGang = gangReason(deps, record);
   if (inGang !== undefined) return { cause: "gang", text: deps.stalls.explain(record.id, inGang) };
   if (blocker?.kind === "restrained" && !isOrHasHeldAttempt(deps, record))

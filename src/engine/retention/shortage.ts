@@ -17,9 +17,10 @@ import {
 } from "./expendable.ts";
 
 /** What matters least comes first. None of it is the only copy of a result that stays. */
-function inOrder(deps: ExpendableDeps): readonly (readonly [what: string, free: Freeing])[] {
+function inOrder(deps: ShortageDeps): readonly (readonly [what: string, free: Freeing])[] {
   return [
     ["unused uploads and superseded checkpoints", unusedBlobs(deps)],
+    ["spare copies of data sets", deps.dropSpareData],
     ["virtual environments of ended tasks", environmentsOfEndedTasks(deps)],
     ["uploads of old tasks", uploadsOfOldTasks(deps)],
     ["files of older runs of schedules", filesOfOlderRuns(deps)],
@@ -30,6 +31,7 @@ interface ShortageDeps extends ExpendableDeps {
   readonly health: Health;
   readonly picker: Picker;
   readonly runs: Runs;
+  readonly dropSpareData: Freeing;
 }
 
 /** Watches the free space, and frees some as soon as the node is short of it. */

@@ -27,13 +27,14 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import { scheduledSpec } from "../submission/checked-spec.ts";
+import type { ResolveDataDeps } from "../submission/resolve-data.ts";
 import { assertQueueNotFull } from "../submission/submit.ts";
 import { underTimeoutMax } from "../submission/timeout-max.ts";
 import { ruleOf, withDefaultRule } from "./alerts.ts";
 import { taskToSubmit, withHours } from "./imported-runs.ts";
 import { whyUnrunnable } from "./why-unrunnable.ts";
 
-export interface RunPlannerDeps {
+export interface RunPlannerDeps extends ResolveDataDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;

@@ -5,6 +5,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { untimedFeature } from "../../core/features.ts";
 import { asGang } from "../../core/gang/gang.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
+import { mergeData } from "../../core/spec/data-use.ts";
 import { sealedEnvironmentOf, secretNamesOf } from "../../core/spec/file-reference.ts";
 import { isPlanFile } from "../../core/spec/group-files.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/spec/spec.ts";
@@ -26,14 +27,23 @@ import { checkingOnce } from "./check-once.ts";
 import { nodeWithType } from "./pin-plan.ts";
 import { type CheckStep, type Run } from "./plan-step.ts";
 import { planWorkflow } from "./plan-workflow.ts";
-import { specOf } from "./submission-spec.ts";
+import { resolveData, type ResolveDataDeps } from "./resolve-data.ts";
+import { givenHash, specOf } from "./submission-spec.ts";
 
-export type CheckedSpecDeps = CheckFileDeps;
+export type CheckedSpecDeps = CheckFileDeps & ResolveDataDeps;
 
-/** Like `specOfType`, and also checks the GPU options and applies `stays`. */
+/** Like `specOfType`, and also resolves the data sets, checks the GPU options and applies `stays`. */
 export async function checkedSpec(...request: Parameters<typeof specOfType>): Promise<TaskSpec> {
-  const [deps, , , context] = request;
-  const spec = await specOfType(...request);
+  const [deps, given, submittedBy, context, checkStep] = request;
+  const resolved = async <T extends Pick<TaskSpec, "data">>(task: T): Promise<T> =>
+    task.data ? { ...task, data: await resolveData(deps, task.data, context?.runsAs) } : task;
+  // First those of the submission, so that all steps of a run get the same versions.
+  const checked = await specOfType(deps, await resolved(given), submittedBy, context, checkStep);
+  const spec = {
+    ...(await resolved(checked)),
+    // A repeated key matches although there is a newer version by then.
+    ...(given.data && given.key !== undefined && { givenHash: givenHash(deps.ports.hash, given) }),
+  };
   assertGpuOptionsFit(deps, spec);
   return context?.stays ? staying(spec) : spec;
 }
@@ -53,7 +63,7 @@ export async function specOfType(
   // The file's own steps come here again, and then find it.
   if (isSubmittedType(submission.type) && deps.ports.types.lookup(submission.type) === undefined) {
     return specOfFile(deps, submission, context ?? {}, (withFile, plain) =>
-      localSpec(withFile, plain, submittedBy, context),
+      localSpec({ ...deps, ...withFile }, plain, submittedBy, context),
     );
   }
   const validator = nodeWithType(deps, submission.type);
@@ -71,6 +81,7 @@ export async function specOfType(
     ...pickUserFields(submission),
     ...mergeLabels(spec.labels, submission.labels),
     ...mergeResources(spec.resources, submission.resources),
+    ...mergeData(spec.data, submission.data),
     ...pickTaskDriver(spec),
   });
 }

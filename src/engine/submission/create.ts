@@ -35,9 +35,11 @@ import { likelyHolders } from "../files/holders.ts";
 import type { MakeRoom } from "../files/make-room.ts";
 import { storeBlobsOn } from "../files/replicate-blobs.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
+import { lacksData } from "../health/absent-data.ts";
 import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
+import type { DataIndex } from "../replica/data-index.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -62,6 +64,7 @@ interface CreatorDeps {
   readonly runs: Runs;
   readonly startGate: StartGate;
   readonly health: Health;
+  readonly dataIndex: DataIndex;
   readonly absentDirectories: AbsentDirectories;
   readonly picker: Picker;
   readonly typeVersions: TypeVersions;
@@ -199,9 +202,10 @@ function begin(
   return { task, created, claim };
 }
 
-/** The picker knows neither the task's directory nor its submitted file. */
-function hasAllFor({ ports, absentDirectories }: State["deps"], spec: TaskSpec): boolean {
-  if (absentDirectories.includes(spec)) return false;
+/** The picker knows neither the task's directory nor its data or its submitted file. */
+function hasAllFor(deps: State["deps"], spec: TaskSpec): boolean {
+  const { ports, options, absentDirectories } = deps;
+  if (absentDirectories.includes(spec) || lacksData(deps, spec, options.nodeId)) return false;
   return !isSubmittedType(spec.type) || typeFault(entryOfTask(ports, spec)) === undefined;
 }
 

@@ -7,6 +7,7 @@ import { accepted } from "../../core/group/member-records.ts";
 import { type PlanStep, variablePrefix } from "../../core/group/plan.ts";
 import { ownRule, ruleOf, withPool } from "../../core/pool/membership.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
+import { mergeData } from "../../core/spec/data-use.ts";
 import type { PoolRule } from "../../core/spec/pool-rule.ts";
 import {
   isSensor,
@@ -143,6 +144,7 @@ async function planTypeStep(
     ...container,
     ...given,
     ...resources,
+    ...mergeData(fields.data, given.data),
     type: name,
     tags,
   });

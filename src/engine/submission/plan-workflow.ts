@@ -5,6 +5,7 @@ import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, assignedIn, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { assertPackable } from "../../core/pack/refusals.ts";
+import { type DataUse, dataUseText } from "../../core/spec/data-use.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isPlanFile, planPath, assertNoGroupFile } from "../../core/spec/group-files.ts";
 import { requiring, type TaskSpec } from "../../core/spec/spec.ts";
@@ -50,7 +51,11 @@ export async function planWorkflow(
   assertNoGroupFile(spec.files.map(({ path }) => path));
   const files = [...spec.files, ...nested.values()];
   return requiring(
-    { ...spec, files, workflow: { plan: sha256, steps: plan.length, ...workflow } },
+    {
+      ...spec,
+      files,
+      workflow: { plan: sha256, steps: plan.length, ...workflow, ...dataOf(plan) },
+    },
     ...featuresOf(plan),
     ...(plan.some(({ pack }) => pack) ? [packsFeature] : []),
     ...(plan.some(({ condition }) => condition === "no_failure") ? [preciseRetriesFeature] : []),
@@ -60,6 +65,12 @@ export async function planWorkflow(
 
 function featuresOf(plan: Plan): readonly string[] {
   return [...new Set(["groups", ...plan.flatMap(({ spec }) => spec.requires ?? [])])];
+}
+
+function dataOf(plan: Plan): { readonly data?: readonly DataUse[] } {
+  const uses = plan.flatMap(({ spec }) => [...(spec.data ?? []), ...(spec.workflow?.data ?? [])]);
+  const data = [...new Map(uses.map((use) => [dataUseText(use), use])).values()];
+  return data.length === 0 ? {} : { data };
 }
 
 function assertPlannable({ type, submission, context: { within = [] } }: Run): void {

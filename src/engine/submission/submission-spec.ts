@@ -15,6 +15,7 @@ import { pickGpuOptions, withImpliedGpu } from "../../core/resources/gpu-options
 import { mergeResources } from "../../core/resources/resources.ts";
 import { pluginRefusal, asCallersChoice } from "../../core/rights/file-rights.ts";
 import { assertDriverFits } from "../../core/spec/check-driver.ts";
+import { mergeData } from "../../core/spec/data-use.ts";
 import { undated, secretNamesOf } from "../../core/spec/file-reference.ts";
 import { featuresOfRetention, type RetentionRule } from "../../core/spec/retention.ts";
 import {
@@ -215,6 +216,7 @@ function specFrom(
     ...pickUserFields(submission),
     ...mergeLabels(type.labels, submission.labels),
     ...mergeResources(type.resources, submission.resources),
+    ...mergeData(type.steps ? [] : type.data, submission.data),
     ...(driver !== undefined && { driver }),
     retry: type.retry,
     ...(type.cleanup && { cleanup: { fromCheckpoint: type.cleanup.fromCheckpoint } }),

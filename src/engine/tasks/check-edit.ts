@@ -1,4 +1,4 @@
-import { checkedAs } from "../../core/access/person.ts";
+import { checkedAs, runsAs } from "../../core/access/person.ts";
 import { sameData } from "../../core/compare.ts";
 import { isInContainer, pickTaskDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -20,6 +20,7 @@ import { assertGpuOptionsFit } from "../submission/check-gpus.ts";
 import { assertDriversRunPerson } from "../submission/check-person.ts";
 import { type CheckedSpecDeps, specOfType } from "../submission/checked-spec.ts";
 import { itemVariables } from "../submission/plan-step.ts";
+import { resolveData } from "../submission/resolve-data.ts";
 import { defaultSpec } from "../submission/submission-spec.ts";
 
 export type CheckEditDeps = CheckedSpecDeps;
@@ -61,12 +62,14 @@ async function checkRefiled(deps: CheckEditDeps, spec: TaskSpec): Promise<void> 
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
 }
 
-/** Adds what the edit implies: the keys of a new submitted file, and a driver. */
+/** Adds what the edit implies: the keys of a new submitted file, a driver, and versions. */
 export async function completedEdit(
   deps: CheckEditDeps,
   before: TaskSpec,
-  edit: TaskEdit,
+  given: TaskEdit,
 ): Promise<TaskEdit> {
+  const data = given.data && (await resolveData(deps, given.data, runsAs(before)));
+  const edit = { ...given, ...(data && { data }) };
   if (before.workflow || !replacesFile(before, edit)) return withDriverChosen(deps, before, edit);
   const to = await withNewFile(deps, before, edit);
   return { ...(await withDriverChosen(deps, to, edit)), refiled: { from: before, to } };

@@ -15,6 +15,8 @@ const passable = 0o710;
 /** With accounts, everybody may. */
 const passableByAll = 0o711;
 
+const passedThrough = ["history", "datasets"];
+
 /** A node can be built twice in one process. */
 let originalUmask: number | undefined;
 
@@ -50,7 +52,7 @@ export async function assertNoForeignLinks(dataDirectory: string): Promise<void>
 }
 
 /**
- * Lets tasks reach only `results/` and `history/` in the data directory. From here on,
+ * Lets tasks reach only `results/`, `history/` and `datasets/` in the data directory. From here on,
  * every file that the node or its keeper creates is private; tasks get the original umask. Call it
  * while holding the store's lock, so that it cannot affect a running node.
  * @throws STORE_UNAVAILABLE
@@ -122,15 +124,16 @@ async function open(dataDirectory: string, user: RunUser, hasAccounts: boolean):
     const found = await fs.lstat(path).catch(() => undefined);
     if (found === undefined || found.isSymbolicLink() || path === results) continue;
     if (found.uid !== 0) await fs.lchown(path, 0, 0);
-    // Shells that outlive a restart still pass through it.
-    const mode = found.mode & (name === "history" ? 0o711 : 0o700);
+    // Shells and tasks that outlive a restart still pass through these.
+    const mode = found.mode & (passedThrough.includes(name) ? 0o711 : 0o700);
     if ((found.mode & 0o777) !== mode) await fs.chmod(path, mode);
   }
   if (hasAccounts && (await modeOf(results)) !== passableByAll) {
     // First, so that its former owner cannot swap an entry for a link.
     await fs.chown(results, 0, user.groupId);
     await fs.chmod(results, passable);
-    for (const path of [results, join(dataDirectory, "history")]) await closeEntries(path, user);
+    for (const name of ["results", ...passedThrough])
+      await closeEntries(join(dataDirectory, name), user);
   }
   for (const path of [results, dataDirectory]) {
     // systemd gives a whole StateDirectory to root if its top has another group.

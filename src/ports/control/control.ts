@@ -1,6 +1,7 @@
 import type { AccessControl } from "./access.ts";
 import type { BackupControl } from "./backup.ts";
 import type { ChannelControl } from "./channels.ts";
+import type { DataSetControl } from "./data-sets.ts";
 import type { EventControl } from "./events.ts";
 import type { ExportControl } from "./export-import.ts";
 import type { ExternalControl } from "./external-workers.ts";
@@ -43,6 +44,7 @@ export interface Control
     NodeControl,
     AccessControl,
     SecretControl,
+    DataSetControl,
     ScheduleControl,
     PoolControl,
     ChannelControl,

@@ -10,6 +10,7 @@ import type { Control } from "../../../src/ports/control/control.ts";
 import type { Runner } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createFakeAccounts } from "../../doubles/accounts.ts";
+import { createMemoryDataStore } from "../../doubles/memory-data-store.ts";
 import { createMemoryFiles, type MemoryFiles } from "../../doubles/memory-files.ts";
 import { createPlainMetrics, type PlainMetrics } from "../../doubles/plain-metrics.ts";
 import { createSeededRandom } from "../../doubles/seeded-random.ts";
@@ -154,6 +155,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   const packs = createSimPacks(watch, () => files);
   let keeper = newKeeper();
   let files = createMemoryFiles({ clock });
+  let data = createMemoryDataStore({ clock });
   const host = createSimHost(() => timeline.now());
   let isOn = true;
   let isSuspended = false;
@@ -200,6 +202,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
         options,
       ),
       files: onDisk(files, disk, process, options),
+      data,
       types: createSimTypes(options.types),
       log,
       metrics,
@@ -343,6 +346,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       disk = createSimDisk(chance, watch.synced);
       keeper = newKeeper();
       files = createMemoryFiles({ clock });
+      data = createMemoryDataStore({ clock });
     },
     loseKey() {
       if (daemon !== undefined) return;

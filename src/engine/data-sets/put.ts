@@ -1,0 +1,213 @@
+// Takes a new version from a client. @see docs/protocol.md#putting-a-version
+
+import type { Actor } from "../../core/access/owner.ts";
+import { bytesText } from "../../core/bytes.ts";
+import { assertMayWrite, folderOf, type ManifestBlob, treeOf } from "../../core/data/data-set.ts";
+import type { PutState } from "../../core/data/view.ts";
+import { firstRanges } from "../../core/data/wanted.ts";
+import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { sleep } from "../../core/sleep.ts";
+import type { DataTree } from "../../core/spec/data-use.ts";
+import type { DataSetControl, PutRequest } from "../../ports/control/data-sets.ts";
+import { assertIsolated, type IsolationDeps } from "../access/isolation.ts";
+import { assertReady } from "../base/session.ts";
+import { pull } from "../data-trees/fetcher.ts";
+import type { LoadedManifest, Manifests } from "../data-trees/manifests.ts";
+import type { Filling } from "../data-trees/trees.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
+import { refreshData } from "../submission/resolve-data.ts";
+import { fetchOrderOf } from "./copies.ts";
+import { createKeeperSearch, type KeeperSearch } from "./keeper-search.ts";
+import { createVersion, type NewVersionDeps } from "./new-version.ts";
+
+export type PutDeps = NewVersionDeps & IsolationDeps & { readonly manifests: Manifests };
+
+/** A `put` whose files are arriving. It is only in memory, and a client's next call restores it. */
+interface Upload {
+  readonly tree: DataTree;
+  readonly account: string | undefined;
+  readonly manifest: LoadedManifest;
+  readonly blob: ManifestBlob;
+  readonly search: KeeperSearch;
+  /** Undefined if the tree was whole already. */
+  readonly filling: Filling | undefined;
+  /** When the future keepers were last told to go on (monotonic). */
+  askedAt: number;
+}
+
+/** A call waits this long, which is also the interval of a progress bar. */
+const waitMs = 500;
+const askEveryMs = 5_000;
+const idleMs = 10 * 60_000;
+
+export function createPuts(deps: PutDeps): Pick<DataSetControl, "putData" | "sendData"> {
+  const { clock } = deps.ports;
+  const uploads = new Map<string, { readonly opening: Promise<Upload>; cancel(): void }>();
+
+  function forget(key: string): void {
+    uploads.get(key)?.cancel();
+    uploads.delete(key);
+  }
+
+  /** An error, or the end of the `put`, makes the next call start from what is on disk. */
+  async function withUpload<T>(
+    actor: Actor,
+    request: PutRequest,
+    act: (opening: Promise<Upload>, end: () => void) => Promise<T>,
+  ): Promise<T> {
+    assertReady(deps);
+    assertMayWrite(actor, request.name, deps.named.get("data-set", request.name));
+    const key = JSON.stringify([actor.account, request.name, request.manifest]);
+    const opening = uploads.get(key)?.opening ?? open(deps, actor, request);
+    forget(key);
+    uploads.set(key, { opening, cancel: clock.after(idleMs, () => uploads.delete(key)) });
+    try {
+      return await act(opening, () => forget(key));
+    } catch (error) {
+      forget(key);
+      throw error;
+    }
+  }
+
+  return {
+    putData: (actor, request) =>
+      withUpload(actor, request, async (opening, end) => {
+        const upload = await Promise.race([opening, sleep(clock, waitMs)]);
+        const state = upload ? await advance(deps, actor, request, upload) : undefined;
+        if (state?.state === "done") end();
+        return state ?? { state: "preparing" };
+      }),
+    sendData: (actor, request, frames) =>
+      withUpload(actor, request, async (opening) => {
+        const upload = await opening;
+        await upload.filling?.receive(copyingAhead(deps, upload, frames));
+      }),
+  };
+}
+
+async function open(deps: PutDeps, actor: Actor, request: PutRequest): Promise<Upload> {
+  const { ports, named, manifests, dataIndex, dataTrees } = deps;
+  const { name, manifest: sha256 } = request;
+  assertClusterSupports(deps, { requires: ["data-set", "data-version"] }, `the data set ${name}`);
+  await refreshData(deps, { name });
+  const set = named.get("data-set", name);
+  assertMayWrite(actor, name, set);
+  const { account } = set?.owner === undefined ? actor : set;
+  if (account !== undefined) assertIsolated(deps);
+  const blob = await manifestBlob(deps, sha256);
+  const manifest = await manifests.ofBlob(sha256);
+  const tree = treeOf(name, account, manifest.digest);
+  dataTrees.pin(tree);
+  // The client can repair a damaged copy.
+  await dataTrees.check(tree);
+  const filling = await dataTrees.fill(tree, manifest);
+  if (filling !== undefined) await takeFromNewest(deps, name, tree, filling);
+  const search = createKeeperSearch(
+    deps,
+    { tree, manifest: blob },
+    dataIndex.find({ name })?.keepers ?? [],
+  );
+  return {
+    tree,
+    account,
+    manifest,
+    blob,
+    search,
+    filling,
+    askedAt: ports.clock.monotonic() - askEveryMs,
+  };
+}
+
+async function manifestBlob({ ports }: PutDeps, sha256: string): Promise<ManifestBlob> {
+  const sizeBytes = await ports.files.keepBlob(sha256);
+  if (sizeBytes === undefined) throw manifestMissing(sha256);
+  const bytesMax = limits.manifestBytesMax;
+  if (sizeBytes <= bytesMax) return { sha256, sizeBytes };
+  const message = `the manifest of a data set can have at most ${bytesText(bytesMax)}; split it.`;
+  throw new BlanketError("UPLOAD_TOO_LARGE", message, { bytesMax });
+}
+
+export function manifestMissing(sha256: string): BlanketError {
+  const message = `the manifest has not been uploaded; PUT it to /blob/${sha256}.`;
+  return new BlanketError("UPLOAD_INVALID", message, { sha256 });
+}
+
+/**
+ * Gets the unchanged files from the nodes that have the newest version, so that the client sends
+ * only the changes. A node that sleeps probably has its client on the same machine, and no fast link.
+ */
+async function takeFromNewest(deps: PutDeps, name: string, tree: DataTree, filling: Filling) {
+  const { options, members, manifests, dataIndex, dataTrees } = deps;
+  const newest = dataIndex.withTree(tree)[0] ?? dataIndex.find({ name });
+  if (newest === undefined || folderOf(newest.tree) !== folderOf(tree)) return;
+  if (dataTrees.isWhole(newest.tree) || members.sleeps(options.nodeId)) return;
+  const order = fetchOrderOf(deps, newest);
+  const base = await manifests
+    .obtain(order.tree, order.manifest, order.sources)
+    .catch(undefinedIf("NODE_AWAY"));
+  if (base === undefined) return;
+  const isWanted = (index: number): boolean => {
+    const { sha256 } = base.at(index);
+    const [leader] = base.withContent(sha256);
+    return leader === index && filling.lacks(sha256);
+  };
+  // In slices, because each entry must be decoded.
+  for (let start = 0; start < base.length;) {
+    const end = Math.min(start + sliceEntries, base.length);
+    const ranges = firstRanges(start, end, isWanted);
+    const last = ranges.at(-1);
+    if (last && !(await pull(deps, filling, { ...order, wanted: { ranges, offset: 0 } }))) return;
+    if (last === undefined) await sleep(deps.ports.clock, 0);
+    start = last?.[1] ?? end;
+  }
+}
+
+const sliceEntries = 10_000;
+
+/** Tells the future keepers to fetch the files while they arrive here. */
+function keepAsking({ ports }: PutDeps, upload: Upload): void {
+  const now = ports.clock.monotonic();
+  if (now - upload.askedAt < askEveryMs) return;
+  upload.askedAt = now;
+  upload.search
+    .ask([])
+    .catch((error: unknown) => ports.log.warn("failed to copy a data set", { error }));
+}
+
+async function* copyingAhead(deps: PutDeps, upload: Upload, frames: AsyncIterable<Uint8Array>) {
+  for await (const chunk of frames) {
+    keepAsking(deps, upload);
+    yield chunk;
+  }
+}
+
+/** Undefined while this node's disk is being synced. */
+async function advance(
+  deps: PutDeps,
+  actor: Actor,
+  request: PutRequest,
+  upload: Upload,
+): Promise<PutState | undefined> {
+  const { ports, members, dataIndex, dataTrees } = deps;
+  const { tree, manifest, filling, search } = upload;
+  // It may have expired during a long transfer.
+  if ((await ports.files.keepBlob(upload.blob.sha256)) === undefined)
+    await ports.files.storeBlob(chunksOfBytes(manifest.packed), upload.blob.sizeBytes);
+  const wanted = filling?.wanted();
+  if (filling !== undefined) keepAsking(deps, upload);
+  if (filling && wanted) return { state: "sending", wanted, missingBytes: filling.missingBytes() };
+  const finished = filling?.finish().then(() => true) ?? true;
+  if (!(await Promise.race([finished, sleep(ports.clock, waitMs)]))) return undefined;
+  if (!dataTrees.isWhole(tree)) {
+    const message = `the copy of ${request.name} was damaged during the upload; try again.`;
+    throw new BlanketError("DATA_DAMAGED", message);
+  }
+  const result = await search.ask(dataIndex.withTree(tree)[0]?.keepers ?? []);
+  if (result.kind === "kept") return createVersion(deps, actor, request, { ...upload, ...result });
+  return { state: "copying", node: members.nameOf(result.node), missingBytes: result.missingBytes };
+}
+
+async function* chunksOfBytes(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}

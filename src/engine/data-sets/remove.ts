@@ -1,0 +1,73 @@
+import type { Actor } from "../../core/access/owner.ts";
+import { assertMayRead, assertMayWrite, type DataVersion } from "../../core/data/data-set.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { shortIdDigits } from "../../core/ids.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { mayAccess } from "../../core/rights/privacy.ts";
+import { type DataReference, referenceText } from "../../core/spec/data-use.ts";
+import { assertReady } from "../base/session.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import type { NewVersionDeps } from "./new-version.ts";
+
+export type RemoveDataDeps = NewVersionDeps & {
+  readonly replica: Replica;
+  readonly antiEntropy: AntiEntropy;
+};
+
+const removalsAtOnce = 8;
+
+/** See `DataSetControl.removeData`. Each node then deletes its own copy. */
+export async function removeData(
+  deps: RemoveDataDeps,
+  actor: Actor,
+  reference: DataReference,
+): Promise<readonly number[]> {
+  const { members, named, namedRecords, dataIndex } = deps;
+  const { name } = reference;
+  assertReady(deps);
+  // Another node may just have taken a task or a version.
+  await Promise.all(members.others().map(deps.antiEntropy.syncWith));
+  const set = named.get("data-set", name);
+  assertMayWrite(actor, name, set);
+  const own = dataIndex.versionsOf(name).filter(({ account }) => mayAccess(actor, account));
+  // The name is still taken if a first `put` or a removal was interrupted.
+  if (reference.version !== undefined || set?.owner === undefined)
+    assertMayRead(actor, set, dataIndex.require(reference));
+  const removed = own.filter(({ version }) => version === (reference.version ?? version));
+  const isAll = removed.length === own.length;
+  assertUnused(deps, removed, isAll);
+  await mapConcurrent(removed.toReversed(), removalsAtOnce, (version) =>
+    namedRecords.update("data-version", referenceText(version), () => undefined),
+  );
+  if (isAll) {
+    await namedRecords.update("data-set", name, (current) =>
+      current && current.last === set?.last ? { last: current.last } : current,
+    );
+  }
+  return removed.map(({ version }) => version).toReversed();
+}
+
+/** @throws DATA_IN_USE */
+function assertUnused(deps: RemoveDataDeps, removed: readonly DataVersion[], isAll: boolean): void {
+  const { replica, named, dataIndex } = deps;
+  const isRemoved = ({ name, version }: DataReference): boolean =>
+    removed.some(
+      (each) => each.name === name && (version === undefined ? isAll : each.version === version),
+    );
+  for (const { uses, ids } of dataIndex.users()) {
+    const use = uses.find(isRemoved);
+    const [first] = ids;
+    if (use === undefined || first === undefined) continue;
+    const id = replica.live(first)?.working.decided.spec.member?.group ?? first;
+    const short = id.slice(0, shortIdDigits);
+    const message = `the unfinished task ${short} needs ${referenceText(use)}; wait for it, or run \`blanket cancel ${short}\`.`;
+    throw new BlanketError("DATA_IN_USE", message, { id });
+  }
+  for (const { name, value } of named.all("schedule")) {
+    const use = value.definition.task.data?.find(isRemoved);
+    if (use === undefined) continue;
+    const message = `the schedule ${name} needs ${referenceText(use)}; change or remove the schedule first.`;
+    throw new BlanketError("DATA_IN_USE", message, { schedule: name });
+  }
+}

@@ -1,0 +1,73 @@
+// The last check of a task's data before its start, and who can reach that on disk.
+
+import { runsAs } from "../../core/access/person.ts";
+import { type DataVersion, folderOf, isShared, whyClosedTo } from "../../core/data/data-set.ts";
+import { referenceText } from "../../core/spec/data-use.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
+import { createKeyedQueue } from "../base/keyed-queue.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+import type { DataTrees } from "../data-trees/trees.ts";
+import type { Prepared, StartHook } from "../execution/start-hooks.ts";
+import type { DataIndex } from "../replica/data-index.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
+
+interface DataHookDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly named: NamedIndex;
+  readonly dataIndex: DataIndex;
+  readonly dataTrees: DataTrees;
+}
+
+export function createDataHook(deps: DataHookDeps): StartHook {
+  const { ports, named, dataIndex, dataTrees } = deps;
+  const turns = createKeyedQueue<string>();
+  const admit = (version: DataVersion): Promise<void> => {
+    const folder = folderOf(version.tree);
+    return turns.run(folder, async () => ports.data.admit(folder, await readerOf(deps, version)));
+  };
+
+  // It may no longer be shared.
+  named.onChange("data-set", (name) => {
+    const folders = new Set(dataTrees.all().map(({ tree }) => folderOf(tree)));
+    for (const version of dataIndex
+      .versionsOf(name)
+      .filter(({ tree }) => folders.delete(folderOf(tree)))) {
+      admit(version).catch((error: unknown) =>
+        ports.log.warn("failed to set the readers of a data set", { name, error }),
+      );
+    }
+  });
+
+  async function prepare(spec: TaskSpec): Promise<Prepared> {
+    for (const use of spec.data ?? []) {
+      if (dataIndex.isGone(use))
+        return { kind: "failed", reason: `its data set ${referenceText(use)} was removed.` };
+      const version = dataIndex.find(use);
+      if (version === undefined) return { kind: "incomplete" };
+      const reason = whyClosedTo(runsAs(spec), named.get("data-set", use.name), version);
+      if (reason !== undefined) return { kind: "failed", reason };
+      if (!dataTrees.use(version.tree)) return { kind: "unstarted" };
+      await admit(version);
+    }
+    return { kind: "ready" };
+  }
+
+  return ({ task }) => {
+    const { spec } = task.working.decided;
+    if (spec.data === undefined) return undefined;
+    return prepare(spec).catch((error: unknown) => {
+      return { kind: "unprepared", cause: "unprepared", text: errorMessage(error) };
+    });
+  };
+}
+
+async function readerOf({ ports, options, named }: DataHookDeps, version: DataVersion) {
+  const { name, account } = version;
+  const isOpen = account === undefined && !options.hasAccounts;
+  if (isOpen || isShared(named.get("data-set", name), version)) return "all";
+  const user =
+    account === undefined ? ports.accounts?.taskUser : await ports.accounts?.find(account);
+  return user ? { userId: user.userId } : "none";
+}
