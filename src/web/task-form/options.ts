@@ -278,6 +278,13 @@ const table = {
     placeholder: "ckpt/",
     hint: "Saved for the next attempt or a retry, one on each line.",
   },
+  data: {
+    label: "Data sets",
+    flag: "data",
+    kind: "lines",
+    placeholder: "cats@3",
+    hint: "NAME[@VERSION][:PATH], one on each line. Without a version, the newest is used.",
+  },
   oomPolicy: {
     label: "OOM policy",
     flag: "oom-policy",
@@ -361,6 +368,7 @@ export const sections = [
       "preemptible",
       "killGrace",
       "checkpointPaths",
+      "data",
       "notBefore",
       "expires",
       "labels",

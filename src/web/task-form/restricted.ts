@@ -12,6 +12,7 @@ const rowsOfField: Readonly<Record<UserFieldName, readonly OptionName[]>> = {
   timeoutMs: ["timeout"],
   killGraceMs: ["killGrace"],
   checkpointPaths: ["checkpointPaths"],
+  data: ["data"],
   onLost: ["onLost"],
   retries: ["retries"],
   cwd: ["cwd"],
