@@ -88,6 +88,7 @@ const ofSet = Type.Object({
   name: Type.String({ description: "A data set's name.", examples: ["cats"] }),
 });
 const manifest = sha256("The blob with the manifest, compressed with gzip.");
+const shared = Type.Optional(Type.Boolean({ description: "Also share the data set." }));
 const bytes = (contentMediaType: string, description: string) =>
   Type.String({ contentMediaType, description });
 const frames = "For each file a line `SHA256 OFFSET LENGTH`, and then that many bytes.";
@@ -182,10 +183,7 @@ export const putData = {
   scope: "submit",
   summary: "Begin or continue to put a version. Repeat it until the state is `done`.",
   params: ofSet,
-  body: Type.Object(
-    { manifest, shared: Type.Optional(Type.Boolean({ description: "Also share the data set." })) },
-    { ...closed, title: "DataUpload" },
-  ),
+  body: Type.Object({ manifest, shared }, { ...closed, title: "DataUpload" }),
   answers: { 200: PutState },
   errors: ["UPLOAD_INVALID", "UPLOAD_TOO_LARGE", "NODE_AWAY", "NOT_ISOLATED", ...changeFaults],
 } as const satisfies Route;
@@ -199,6 +197,37 @@ export const sendData = {
   body: plainBody("application/octet-stream", frames, `${exampleSha256} 0 8\nfrogs,5\n`),
   answers: { 200: Type.Object({}) },
   errors: ["UPLOAD_INVALID", "UPLOAD_TOO_LARGE"],
+} as const satisfies Route;
+
+export const importData = {
+  method: "POST",
+  path: "/data/:name/import",
+  scope: "submit",
+  summary: "Put a version from the results of a task. Repeat it until the state is `done`.",
+  params: ofSet,
+  body: Type.Object(
+    {
+      task: Type.String({ minLength: 1, description: "The id, name or key of an ended task." }),
+      path: Type.Optional(
+        Type.String({ description: "A file or a directory in its results. By default, all." }),
+      ),
+      shared,
+      force: Type.Optional(Type.Boolean({ description: "Accept a task that did not succeed." })),
+    },
+    { ...closed, title: "DataImport", examples: [{ task: "train", path: "model" }] },
+  ),
+  answers: { 200: PutState },
+  errors: [
+    "TASK_UNKNOWN",
+    "TRANSITION_ILLEGAL",
+    "FILE_UNKNOWN",
+    "FILES_GONE",
+    "UPLOAD_INVALID",
+    "UPLOAD_TOO_LARGE",
+    "NODE_AWAY",
+    "NOT_ISOLATED",
+    ...changeFaults,
+  ],
 } as const satisfies Route;
 
 export const shareData = {
