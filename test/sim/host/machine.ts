@@ -10,7 +10,7 @@ import type { Control } from "../../../src/ports/control/control.ts";
 import type { Runner } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createFakeAccounts } from "../../doubles/accounts.ts";
-import { createMemoryDataStore } from "../../doubles/memory-data-store.ts";
+import { createMemoryDataStore, type MemoryDataStore } from "../../doubles/memory-data-store.ts";
 import { createMemoryFiles, type MemoryFiles } from "../../doubles/memory-files.ts";
 import { createPlainMetrics, type PlainMetrics } from "../../doubles/plain-metrics.ts";
 import { createSeededRandom } from "../../doubles/seeded-random.ts";
@@ -60,6 +60,7 @@ export interface Machine {
   /** Set while it is short of space and its daemon has had time to notice. New each time. */
   noticedShortage(): object | undefined;
   readonly files: () => MemoryFiles;
+  readonly data: () => MemoryDataStore;
   /** The items of packs that have started on it. */
   readonly itemRuns: readonly ItemRun[];
   readonly keeper: () => SimKeeper;
@@ -284,6 +285,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     setFreeBytes: host.setFreeBytes,
     noticedShortage: host.noticedShortage,
     files: () => files,
+    data: () => data,
     itemRuns: packs.runs,
     keeper: () => keeper,
     nodeId,
