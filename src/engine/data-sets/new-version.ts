@@ -23,7 +23,7 @@ import { versionView } from "./views.ts";
 export type NewVersionDeps = KeeperSearchDeps &
   ResolveDataDeps & { readonly session: Session; readonly namedRecords: NamedRecords };
 
-interface KeptFiles {
+export interface KeptFiles {
   readonly tree: DataTree;
   /** For whose folder the tree was made. */
   readonly account: string | undefined;
@@ -42,10 +42,7 @@ export async function createVersion(
   const { ports, namedRecords } = deps;
   const { name } = request;
   const { tree, account, manifest, blob, keepers } = kept;
-  if (!keepers.some(deps.members.isAlive)) {
-    const message = `no node that stays can keep the data set ${name}. ${kept.search.refusals().join(" ")}`;
-    throw new BlanketError("NODE_AWAY", message.trim());
-  }
+  assertKept(deps, name, kept);
   const { number, isNew } = await takeNumber(deps, actor, request, kept);
   const fresh: DataVersion = {
     name,
@@ -66,6 +63,13 @@ export async function createVersion(
   if (after === undefined) return { state: "preparing" };
   const warnings = warningsOn(deps, after, kept.search.refusals());
   return { state: "done", version: versionView(deps, after), created: isNew, warnings };
+}
+
+/** @throws NODE_AWAY */
+export function assertKept({ members }: NewVersionDeps, name: string, kept: KeptFiles): void {
+  if (kept.keepers.some(members.isAlive)) return;
+  const message = `no node that stays can keep the data set ${name}. ${kept.search.refusals().join(" ")}`;
+  throw new BlanketError("NODE_AWAY", message.trim());
 }
 
 /** The number of the newest version if that has the same files, and otherwise a new one. */
@@ -109,7 +113,7 @@ function newestWith({ dataIndex }: NewVersionDeps, name: string, tree: DataTree,
   return newest.version;
 }
 
-function warningsOn(
+export function warningsOn(
   { members }: NewVersionDeps,
   version: DataVersion,
   refusals: readonly string[],

@@ -2,7 +2,13 @@
 
 import type { Actor } from "../../core/access/owner.ts";
 import { bytesText } from "../../core/bytes.ts";
-import { assertMayWrite, folderOf, type ManifestBlob, treeOf } from "../../core/data/data-set.ts";
+import {
+  assertMayWrite,
+  type DataVersion,
+  folderOf,
+  type ManifestBlob,
+  treeOf,
+} from "../../core/data/data-set.ts";
 import type { PutState } from "../../core/data/view.ts";
 import { firstRanges } from "../../core/data/wanted.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
@@ -19,7 +25,7 @@ import { assertClusterSupports } from "../membership/feature-gate.ts";
 import { refreshData } from "../submission/resolve-data.ts";
 import { fetchOrderOf } from "./copies.ts";
 import { createKeeperSearch, type KeeperSearch } from "./keeper-search.ts";
-import { createVersion, type NewVersionDeps } from "./new-version.ts";
+import { createVersion, type KeptFiles, type NewVersionDeps } from "./new-version.ts";
 
 export type PutDeps = NewVersionDeps & IsolationDeps & { readonly manifests: Manifests };
 
@@ -41,8 +47,14 @@ const waitMs = 500;
 const askEveryMs = 5_000;
 const idleMs = 10 * 60_000;
 
-export function createPuts(deps: PutDeps): Pick<DataSetControl, "putData" | "sendData"> {
-  const { clock } = deps.ports;
+/** An error, or `end`, makes the next call with that key start from what is on disk. */
+type WithUpload = <T>(
+  key: string,
+  begin: () => Promise<Upload>,
+  act: (opening: Promise<Upload>, end: () => void) => Promise<T>,
+) => Promise<T>;
+
+export function createUploads({ ports: { clock } }: PutDeps): WithUpload {
   const uploads = new Map<string, { readonly opening: Promise<Upload>; cancel(): void }>();
 
   function forget(key: string): void {
@@ -50,16 +62,8 @@ export function createPuts(deps: PutDeps): Pick<DataSetControl, "putData" | "sen
     uploads.delete(key);
   }
 
-  /** An error, or the end of the `put`, makes the next call start from what is on disk. */
-  async function withUpload<T>(
-    actor: Actor,
-    request: PutRequest,
-    act: (opening: Promise<Upload>, end: () => void) => Promise<T>,
-  ): Promise<T> {
-    assertReady(deps);
-    assertMayWrite(actor, request.name, deps.named.get("data-set", request.name));
-    const key = JSON.stringify([actor.account, request.name, request.manifest]);
-    const opening = uploads.get(key)?.opening ?? open(deps, actor, request);
+  return async (key, begin, act) => {
+    const opening = uploads.get(key)?.opening ?? begin();
     forget(key);
     uploads.set(key, { opening, cancel: clock.after(idleMs, () => uploads.delete(key)) });
     try {
@@ -68,33 +72,58 @@ export function createPuts(deps: PutDeps): Pick<DataSetControl, "putData" | "sen
       forget(key);
       throw error;
     }
+  };
+}
+
+export function createPuts(deps: PutDeps): Pick<DataSetControl, "putData" | "sendData"> {
+  const withKey = createUploads(deps);
+
+  async function withUpload<T>(
+    actor: Actor,
+    request: PutRequest,
+    act: (opening: Promise<Upload>, end: () => void) => Promise<T>,
+  ): Promise<T> {
+    assertReady(deps);
+    assertMayWrite(actor, request.name, deps.named.get("data-set", request.name));
+    const key = JSON.stringify([actor.account, request.name, request.manifest]);
+    return withKey(key, () => open(deps, actor, request), act);
   }
 
   return {
     putData: (actor, request) =>
       withUpload(actor, request, async (opening, end) => {
-        const upload = await Promise.race([opening, sleep(clock, waitMs)]);
-        const state = upload ? await advance(deps, actor, request, upload) : undefined;
-        if (state?.state === "done") end();
-        return state ?? { state: "preparing" };
+        const state = await advanceUpload(deps, request.name, opening, (kept) =>
+          createVersion(deps, actor, request, kept),
+        );
+        if (state.state === "done") end();
+        return state;
       }),
     sendData: (actor, request, frames) =>
-      withUpload(actor, request, async (opening) => {
-        const upload = await opening;
-        await upload.filling?.receive(copyingAhead(deps, upload, frames));
-      }),
+      withUpload(actor, request, (opening) => receiveFrames(deps, opening, frames)),
   };
 }
 
 async function open(deps: PutDeps, actor: Actor, request: PutRequest): Promise<Upload> {
-  const { ports, named, manifests, dataIndex, dataTrees } = deps;
   const { name, manifest: sha256 } = request;
   assertClusterSupports(deps, { requires: ["data-set", "data-version"] }, `the data set ${name}`);
   await refreshData(deps, { name });
-  const set = named.get("data-set", name);
+  const set = deps.named.get("data-set", name);
   assertMayWrite(actor, name, set);
   const { account } = set?.owner === undefined ? actor : set;
   if (account !== undefined) assertIsolated(deps);
+  return openUpload(deps, { name, account, sha256 }, (tree, filling) =>
+    takeFromNewest(deps, name, tree, filling),
+  );
+}
+
+/** `sha256` names the manifest's blob. `prefill` adds the files that the cluster has already. */
+export async function openUpload(
+  deps: PutDeps,
+  target: { readonly name: string; readonly account: string | undefined; readonly sha256: string },
+  prefill: (tree: DataTree, filling: Filling) => Promise<void>,
+): Promise<Upload> {
+  const { ports, manifests, dataIndex, dataTrees } = deps;
+  const { name, account, sha256 } = target;
   const blob = await manifestBlob(deps, sha256);
   const manifest = await manifests.ofBlob(sha256);
   const tree = treeOf(name, account, manifest.digest);
@@ -102,7 +131,7 @@ async function open(deps: PutDeps, actor: Actor, request: PutRequest): Promise<U
   // The client can repair a damaged copy.
   await dataTrees.check(tree);
   const filling = await dataTrees.fill(tree, manifest);
-  if (filling !== undefined) await takeFromNewest(deps, name, tree, filling);
+  if (filling !== undefined) await prefill(tree, filling);
   const search = createKeeperSearch(
     deps,
     { tree, manifest: blob },
@@ -138,15 +167,21 @@ export function manifestMissing(sha256: string): BlanketError {
  * only the changes. A node that sleeps probably has its client on the same machine, and no fast link.
  */
 async function takeFromNewest(deps: PutDeps, name: string, tree: DataTree, filling: Filling) {
-  const { options, members, manifests, dataIndex, dataTrees } = deps;
+  const { options, members, dataIndex, dataTrees } = deps;
   const newest = dataIndex.withTree(tree)[0] ?? dataIndex.find({ name });
   if (newest === undefined || folderOf(newest.tree) !== folderOf(tree)) return;
   if (dataTrees.isWhole(newest.tree) || members.sleeps(options.nodeId)) return;
-  const order = fetchOrderOf(deps, newest);
-  const base = await manifests
+  await takeFrom(deps, newest, filling);
+}
+
+/** Adds the missing files that this version has, as far as a reachable node has them. */
+export async function takeFrom(deps: PutDeps, version: DataVersion, filling: Filling) {
+  const order = fetchOrderOf(deps, version);
+  const base = await deps.manifests
     .obtain(order.tree, order.manifest, order.sources)
     .catch(undefinedIf("NODE_AWAY"));
   if (base === undefined) return;
+  if (deps.dataTrees.isWhole(version.tree)) await filling.borrow(version.tree, base);
   const isWanted = (index: number): boolean => {
     const { sha256 } = base.at(index);
     const [leader] = base.withContent(sha256);
@@ -182,14 +217,25 @@ async function* copyingAhead(deps: PutDeps, upload: Upload, frames: AsyncIterabl
   }
 }
 
-/** Undefined while this node's disk is being synced. */
-async function advance(
+export async function receiveFrames(
   deps: PutDeps,
-  actor: Actor,
-  request: PutRequest,
-  upload: Upload,
-): Promise<PutState | undefined> {
+  opening: Promise<Upload>,
+  frames: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const upload = await opening;
+  await upload.filling?.receive(copyingAhead(deps, upload, frames));
+}
+
+/** Calls `record` once the keepers have the files. */
+export async function advanceUpload<T>(
+  deps: PutDeps,
+  name: string,
+  opening: Promise<Upload>,
+  record: (kept: KeptFiles) => Promise<T>,
+): Promise<T | Exclude<PutState, { state: "done" }>> {
   const { ports, members, dataIndex, dataTrees } = deps;
+  const upload = await Promise.race([opening, sleep(ports.clock, waitMs)]);
+  if (!upload) return { state: "preparing" };
   const { tree, manifest, filling, search } = upload;
   // It may have expired during a long transfer.
   if ((await ports.files.keepBlob(upload.blob.sha256)) === undefined)
@@ -198,16 +244,16 @@ async function advance(
   if (filling !== undefined) keepAsking(deps, upload);
   if (filling && wanted) return { state: "sending", wanted, missingBytes: filling.missingBytes() };
   const finished = filling?.finish().then(() => true) ?? true;
-  if (!(await Promise.race([finished, sleep(ports.clock, waitMs)]))) return undefined;
+  if (!(await Promise.race([finished, sleep(ports.clock, waitMs)]))) return { state: "preparing" };
   if (!dataTrees.isWhole(tree)) {
-    const message = `the copy of ${request.name} was damaged during the upload; try again.`;
+    const message = `the copy of ${name} was damaged during the upload; try again.`;
     throw new BlanketError("DATA_DAMAGED", message);
   }
   const result = await search.ask(dataIndex.withTree(tree)[0]?.keepers ?? []);
-  if (result.kind === "kept") return createVersion(deps, actor, request, { ...upload, ...result });
+  if (result.kind === "kept") return record({ ...upload, ...result });
   return { state: "copying", node: members.nameOf(result.node), missingBytes: result.missingBytes };
 }
 
-async function* chunksOfBytes(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+export async function* chunksOfBytes(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
