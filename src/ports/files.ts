@@ -1,3 +1,4 @@
+import type { DataLink } from "../core/data/task-data.ts";
 import type { SourceFile } from "../core/group/source-files.ts";
 import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
@@ -34,6 +35,8 @@ export interface DirectoryPlan {
   readonly include: readonly (readonly [glob: string, destination: string])[];
   /** The directory of the type file, which `include` is relative to. */
   readonly includeFrom: string;
+  /** They are made last. No method lists, packs or follows a link to a data set. */
+  readonly links?: readonly DataLink[];
   /** For a pack's runner, which reads and deletes it. The inputs then go into `originalsName`. */
   readonly manifest?: { readonly name: string; readonly text: string };
   /** Another directory in which the command will run. It must exist. */

@@ -21,6 +21,8 @@ export interface RunRequest {
   readonly hidden?: readonly string[];
   /** Absolute working directory, created if missing. The logs are in it once the run has ended. */
   readonly directory: string;
+  /** The trees of its data sets, which it must be able to read, but not to change. */
+  readonly dataPaths?: readonly string[];
   /** Replaces the task user, and gives the defaults of HOME, USER, LOGNAME and SHELL. */
   readonly account?: LocalAccount;
   /** 0 means none. */

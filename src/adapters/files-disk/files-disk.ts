@@ -11,6 +11,7 @@ import type { Log } from "../../ports/log.ts";
 import { createBlobs, type Blobs } from "./blobs/blobs.ts";
 import { createDiskCopies } from "./copies.ts";
 import { diskFault, guarded } from "./fault.ts";
+import { assertClear } from "./inputs/data-links.ts";
 import { listInputs, saveInputs } from "./inputs/input-list.ts";
 import { hasOnlyInputs, hasOnlyLogs } from "./inputs/only-inputs.ts";
 import { findIncludes, isEmpty, placeInputs, placeResult } from "./inputs/place-files.ts";
@@ -162,6 +163,7 @@ async function withUnsaved({ pathOf }: TaskDirectories, plan: DirectoryPlan) {
   const { findFiles, linkFiles } = await checkpointFiles();
   const found = await findFiles(pathOf(id, attempt), patterns);
   if (found === undefined) return { plan };
+  for (const link of plan.links ?? []) for (const entry of found.entries) assertClear(link, entry);
   return {
     plan: { ...plan, files: plan.files.filter(({ sha256 }) => sha256 !== instead) },
     link: (directory: string) => linkFiles(found, directory),

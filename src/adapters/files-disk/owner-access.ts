@@ -4,6 +4,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { createPace } from "../../archive/pace.ts";
+import { isDataLink } from "../../core/data/task-data.ts";
 import { errnoOf } from "../../core/errors.ts";
 import { isWithin } from "../../core/file-name.ts";
 import { isRoot, pathOnly, systemError, withPinned } from "./other-user.ts";
@@ -69,7 +70,7 @@ export function lstatBelow(root: string, path: string): Promise<Stats> {
   return atEntry(root, path, (bytes) => lstat(bytes));
 }
 
-/** The names in a directory at or below `root`, unsorted. */
+/** The names in a directory at or below a task's directory, unsorted, without links to data sets. */
 export async function* namesBelow(root: string, directory: string): AsyncGenerator<string> {
   // Node.js supports this encoding here, but its types do not say so.
   const options = { encoding: "buffer" as BufferEncoding };
@@ -79,12 +80,20 @@ export async function* namesBelow(root: string, directory: string): AsyncGenerat
   const pace = createPace();
   try {
     for (let entry = opened.readSync(); entry !== null; entry = opened.readSync()) {
-      yield nameOf(entry.name as unknown as Buffer);
+      const name = nameOf(entry.name as unknown as Buffer);
+      if (!entry.isSymbolicLink() || !(await leadsToData(root, join(directory, name)))) yield name;
       await pace();
     }
   } finally {
     opened.closeSync();
   }
+}
+
+/** The reader of the entry reports any error. */
+async function leadsToData(root: string, link: string): Promise<boolean> {
+  const target = await atEntry(root, link, async (place) => linkTarget(place)).catch(() => "");
+  // `root` is in `results/`.
+  return isDataLink(target, join(root, "../../datasets"));
 }
 
 /**

@@ -4,7 +4,7 @@ import type { RunRequest } from "../../ports/runner.ts";
 
 /** Decides which user runs the command. */
 export function startLineOf(
-  { account, ...request }: RunRequest,
+  { account, dataPaths: _dataPaths, ...request }: RunRequest,
   taskUser: RunUser | undefined,
 ): StartLine {
   if (account === undefined) {

@@ -52,6 +52,8 @@ export interface Manifest {
   readonly slots?: number;
   readonly outputs: readonly string[];
   readonly optionalOutputs: readonly string[];
+  /** Set if the items have data sets. See `isDataLink`. */
+  readonly dataRoot?: string | undefined;
 }
 
 export function inStartOrder(items: readonly ManifestItem[]): readonly ManifestItem[] {

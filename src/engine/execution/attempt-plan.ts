@@ -182,7 +182,7 @@ export async function fillDirectory(
       // A new node does not know all the writers of the path yet.
       if (deps.session.isSyncing) return { kind: "incomplete" };
       // Readers of logs and results expect every ended task to have a directory.
-      const { cwd: _cwd, ...directory } = plan.directory;
+      const { cwd: _cwd, links: _links, ...directory } = plan.directory;
       await files.prepare({ ...directory, account, files: [], include: [] });
       return { kind: "skipped", reason: `skipped: ${plan.creates} exists` };
     }

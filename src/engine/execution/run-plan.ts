@@ -1,4 +1,5 @@
 import { isAllocationJob } from "../../core/allocation/allocation.ts";
+import type { DataLink } from "../../core/data/task-data.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { crontabDriverName } from "../../core/driver/names.ts";
@@ -59,6 +60,7 @@ import type { ServedAt, EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { planGpus } from "./gpu-variables.ts";
 import { inheritedBy } from "./person.ts";
+import { dataLinksOf, dataPathsOf, linksFor } from "./task-data.ts";
 
 interface RunPlanDeps extends TaskCredentialDeps {
   readonly ports: EnginePorts;
@@ -136,10 +138,11 @@ function planAllowedRun(
     spec.creates === undefined || isRepeat(record) ? undefined : createdPath(spec.creates, merged);
   if (creates?.kind === "problem") return { kind: "impossible", reason: creates.reason };
   const directory = ports.files.directoryOf(record.id);
+  const links = dataLinksOf(ports.data, spec);
   const fixed = {
     ...deps.secrets.environmentOf(type.secrets),
     ...portVariables(run.reserved?.ports),
-    ...dataVariables(ports, spec),
+    ...Object.fromEntries(links.map((link) => [dataVariable(link), link.target])),
     ...blanketVariables(deps, served, run, directory),
   };
   const { variables: forShells, ...apart } = planShells(options, run, merged);
@@ -157,7 +160,7 @@ function planAllowedRun(
     ...apart,
     typeEnvironment: defaults,
     creates: creates?.path,
-    directory: planDirectory(options, run, type),
+    directory: planDirectory(options, run, type, links),
     request: {
       id: record.id,
       attempt,
@@ -165,6 +168,7 @@ function planAllowedRun(
       environment: { ...weakVariables(options, spec), ...own },
       ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
+      ...dataPathsOf(links),
       timeoutMs: boundedTimeout(spec, spec.timeoutMs ?? type.timeoutMs),
       killGraceMs: spec.killGraceMs ?? type.killGraceMs,
       ...(run.traits.isLocal && runLimits(spec.resources, oomPolicyOf(spec))),
@@ -172,13 +176,6 @@ function planAllowedRun(
       ...ioOf(spec),
     },
   };
-}
-
-function dataVariables(ports: EnginePorts, { data = [] }: TaskSpec): Environment {
-  const resolved = data.flatMap(({ tree, ...use }) =>
-    tree ? [[dataVariable(use), ports.data.pathOf(tree)]] : [],
-  );
-  return Object.fromEntries(resolved);
 }
 
 function whyFileRefused({ record, entry }: PlannedRun, type: TaskType): string | undefined {
@@ -344,6 +341,7 @@ function planDirectory(
   { hasAccounts }: EngineOptions,
   { record, attempt, entry, traits }: PlannedRun,
   type: TaskType,
+  links: readonly DataLink[],
 ): DirectoryPlan {
   const { spec } = record.decided;
   const isHostPath = traits.usesDirectory && !isInContainer(spec);
@@ -359,6 +357,7 @@ function planDirectory(
     files: spec.usesOnly ? uploads : withIncludes(uploads, includes),
     restored: checkpointFiles(record.checkpoint).map(({ sha256 }) => sha256),
     ...(spec.cwd !== undefined && checksCwd && { cwd: spec.cwd }),
+    ...linksFor(spec, links),
     isForKeeper: traits.usesDirectory,
     include: entry.includes === undefined && !spec.usesOnly ? type.filesToInclude : [],
     includeFrom: entry.configFile.slice(0, entry.configFile.lastIndexOf("/")),

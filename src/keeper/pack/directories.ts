@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 
+import { isDataLink } from "../../core/data/task-data.ts";
 import { limits } from "../../core/limits.ts";
 import { maskText } from "../../core/log/masker.ts";
 import {
@@ -113,6 +114,16 @@ function withResult(end: ItemEnd, path: string, secrets: readonly string[]): Ite
   return { ...end, result: reading.result };
 }
 
+/** Sorted, and without links to data sets, as the node lists them. */
+function namesIn(directory: string, { dataRoot }: Manifest): readonly string[] {
+  const isData = (entry: fs.Dirent): boolean =>
+    dataRoot !== undefined &&
+    entry.isSymbolicLink() &&
+    isDataLink(fs.readlinkSync(`${directory}/${entry.name}`), dataRoot);
+  const entries = fs.readdirSync(directory, { withFileTypes: true });
+  return entries.flatMap((entry) => (isData(entry) ? [] : entry.name)).toSorted();
+}
+
 /**
  * The paths of the outputs, and of what they link to. The node packs those of all items at once, so
  * a file that it would refuse must fail its own item here.
@@ -120,7 +131,7 @@ function withResult(end: ItemEnd, path: string, secrets: readonly string[]): Ite
 async function findOutputs(directory: string, manifest: Manifest): Promise<Outputs> {
   if (manifest.outputs.length === 0) return noOutputs;
   const { entries, unmatched } = await selectOutputs(manifest.outputs, {
-    names: async (path) => fs.readdirSync(`${directory}/${path}`).toSorted(),
+    names: async (path) => namesIn(`${directory}/${path}`, manifest),
     isDirectory: async (path) => fs.lstatSync(`${directory}/${path}`).isDirectory(),
   });
   const missing = unmatched.filter((pattern) => !manifest.optionalOutputs.includes(pattern));

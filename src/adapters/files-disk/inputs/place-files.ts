@@ -19,8 +19,9 @@ import type { Blobs } from "../blobs/blobs.ts";
 import { diskFault, isAbsence } from "../fault.ts";
 import { assertRoom } from "../room.ts";
 import { createTaskTree, walkTree } from "../task-tree.ts";
+import { placeDataLinks } from "./data-links.ts";
 
-type InputPlan = Pick<DirectoryPlan, "files" | "include" | "includeFrom">;
+type InputPlan = Pick<DirectoryPlan, "files" | "include" | "includeFrom" | "links">;
 type BlobSource = Pick<Blobs, "pathOf" | "readBlob" | "hasBlob" | "dropSettledBlobs">;
 
 /** Matches the four threads of libuv's pool. */
@@ -40,8 +41,8 @@ export async function placeInputs(
   return new Map(Array.from(uploads, ([path, sha256]) => [`${originalsName}/${path}`, sha256]));
 }
 
-export function isEmpty({ files, include }: InputPlan): boolean {
-  return files.length === 0 && include.length === 0;
+export function isEmpty({ files, include, links = [] }: InputPlan): boolean {
+  return files.length === 0 && include.length === 0 && links.length === 0;
 }
 
 /**
@@ -86,6 +87,7 @@ export async function placeFiles(
       closedBits,
     );
   }
+  placeDataLinks(directory, plan.links);
   if (taskUmask !== undefined && !isEmpty(plan)) await widenModes(directory, closedBits, taskUmask);
   return new Map([...providers].map(([path, { sha256 }]) => [path, sha256]));
 }

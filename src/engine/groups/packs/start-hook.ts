@@ -1,4 +1,5 @@
 import { sameData } from "../../../core/compare.ts";
+import { dataRootOf } from "../../../core/data/task-data.ts";
 import { memberEnvironment } from "../../../core/group/member-records.ts";
 import { hexOf } from "../../../core/ids.ts";
 import {
@@ -60,6 +61,7 @@ async function prepare(
     items,
     masked,
     ...rules,
+    dataRoot: dataRootOf(plan.request.dataPaths),
     ...(logBytesMax === undefined ? { slots } : { logBytesMax }),
   };
   // No upload can have this name.
