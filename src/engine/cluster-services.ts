@@ -1,3 +1,4 @@
+import type { ImportHere } from "./data-sets/import.ts";
 import { createVoteMover } from "./evacuation/vote-mover.ts";
 import { createTaskTakeover } from "./groups/task-takeover.ts";
 import { createHoursSync } from "./hours/sync.ts";
@@ -27,7 +28,7 @@ import type { TaskServices } from "./task-services.ts";
 /** The task services, plus the services that exchange tasks with other nodes. */
 export type ClusterServices = ReturnType<typeof createClusterServices>;
 
-export function createClusterServices(tasks: TaskServices) {
+export function createClusterServices(tasks: TaskServices, importHere: ImportHere) {
   const { replica, runs } = tasks;
   const localStatus = createLocalStatus(tasks);
   const load = { isBacklogged: () => isBacklogged(tasks) };
@@ -81,7 +82,7 @@ export function createClusterServices(tasks: TaskServices) {
   const base = { ...tasks, ...own, hoursSync: createHoursSync(tasks) };
   const services = { ...base, keySpaceRepair, usageMeter, taskTakeover: createTaskTakeover(base) };
   const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });
-  const handleNodeRequest = createNodeRequestHandler(services);
+  const handleNodeRequest = createNodeRequestHandler({ ...services, importHere });
   const chainShortener = tasks.lifecycle.add(createChainShortener(tasks));
   const cluster = createCluster({
     ...services,

@@ -137,7 +137,8 @@ function createServices(
     dropSpareData: (missingBytes) => services.dropSpareData(missingBytes),
   });
   node.replica.onPublished(({ record }) => void recoverUnrecorded(tasks, record.id));
-  const services: FeatureServices = createFeatureServices(createClusterServices(tasks));
+  const cluster = createClusterServices(tasks, (order) => services.importHere(order));
+  const services: FeatureServices = createFeatureServices(cluster);
   return services;
 }
 

@@ -4,6 +4,7 @@ import { createReaper } from "./allocations/reaper.ts";
 import { createTemporaryLife, type TemporaryLife } from "./allocations/temporary-life.ts";
 import type { ClusterServices } from "./cluster-services.ts";
 import { createDemand } from "./data-sets/demand.ts";
+import { createImports } from "./data-sets/import.ts";
 import { createKeeping } from "./data-sets/keeping.ts";
 import { spareCopies } from "./data-sets/spare-copies.ts";
 import { createDataHook } from "./data-sets/start-hook.ts";
@@ -60,7 +61,10 @@ function createDataSetServices(services: ReturnType<typeof createNamedServices>)
   const demand = lifecycle.add(createDemand(services));
   lifecycle.add(createKeeping(services));
   lifecycle.add(createUpkeep(services));
-  return { dropSpareData: spareCopies({ ...services, demand }) };
+  return {
+    importHere: createImports(services),
+    dropSpareData: spareCopies({ ...services, demand }),
+  };
 }
 
 function createGroupServices(cluster: ClusterServices) {

@@ -35,6 +35,27 @@ export interface TreeWriter {
   finish(manifest: Manifest): Promise<void>;
 }
 
+export interface ResultQuery {
+  /** From `Files.directoryOf`. */
+  readonly directory: string;
+  /** Of a file or a directory in it. Empty for all. */
+  readonly path: string;
+  /** The links at these paths are left out. */
+  readonly dataPaths: readonly string[];
+  /** Called often. It throws to end the work. */
+  readonly assertWanted: () => void;
+}
+
+export interface ResultEntry extends DataFile {
+  /** Its path in the task's directory, without links. */
+  readonly source: string;
+}
+
+export interface ListedResults {
+  readonly files: readonly ResultEntry[];
+  read(file: ResultEntry, offset: number): AsyncIterable<Uint8Array>;
+}
+
 /** The trees of data sets. Any method may throw STORE_UNAVAILABLE. */
 export interface DataStore {
   /** Absolute. */
@@ -65,4 +86,10 @@ export interface DataStore {
    */
   admit(folder: string, reader: "all" | "none" | { readonly userId: number }): Promise<void>;
   remove(tree: DataTree): Promise<void>;
+  /**
+   * Hashes the results of a task, without Blanket's own files. It follows only the links that stay
+   * in the task's directory. Undefined if there is no directory.
+   * @throws FILE_UNKNOWN, UPLOAD_TOO_LARGE, UPLOAD_INVALID with the `path` that cannot be stored
+   */
+  listResults(query: ResultQuery): Promise<ListedResults | undefined>;
 }

@@ -70,6 +70,7 @@ export function createMemoryDataStore({
 
   return {
     trees,
+    listResults: async () => undefined,
     readers,
     pathOf: (tree) => `/memory/datasets/${tree}`,
     list: async () =>

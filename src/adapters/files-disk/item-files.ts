@@ -110,7 +110,10 @@ export async function openWithItems(
 }
 
 /** The kernel cannot follow a link from one layer into the other. */
-async function withoutLinks(tree: ItemTree, names: readonly string[]): Promise<string | undefined> {
+export async function withoutLinks(
+  tree: Pick<ItemTree, "root" | "lstat" | "linkAt">,
+  names: readonly string[],
+): Promise<string | undefined> {
   const pending = names.toReversed();
   let path = "";
   let hops = 0;

@@ -7,7 +7,6 @@ import { sheet, span } from "../records/hours-schemas.ts";
 import { keyring } from "../records/keyring-schema.ts";
 import {
   count,
-  dataTree,
   fileReference,
   milliseconds,
   namedTexts,
@@ -22,6 +21,7 @@ import { retryPolicy } from "../records/task-spec-schema.ts";
 import { accessToken } from "../records/token-schema.ts";
 import { gpuNodeSchema, gpuSchema, taskGpuSchema } from "../schema/gpus.ts";
 import { listOf } from "../schema/list-of.ts";
+import * as data from "./data-schemas.ts";
 import { registerReply, registerRequest } from "./register-schemas.ts";
 
 const leasedRuns = listOf(Type.Object({ id: taskId, epoch: count, attempt: count }));
@@ -184,12 +184,8 @@ export const question = Type.Union([
     text: Type.Optional(text),
     files: Type.Optional(Type.Immutable(Type.Array(text))),
   }),
-  Type.Object({
-    kind: Type.Literal("keep-data"),
-    tree: dataTree,
-    manifest: Type.Object({ sha256: text, sizeBytes: count }),
-    sources: listOf(nodeId),
-  }),
+  data.keepData,
+  data.importData,
   Type.Object({ kind: Type.Literal("leave") }),
   Type.Object({ kind: Type.Literal("evacuation") }),
   Type.Object({ kind: Type.Literal("take-over"), id: Type.Optional(taskId) }),
@@ -393,11 +389,8 @@ export const answer = Type.Union([
       problem: Type.Optional(text),
     }),
   }),
-  Type.Object({
-    kind: Type.Literal("keeping-data"),
-    state: Type.Enum(["whole", "fetching", "stalled"]),
-    missingBytes: count,
-  }),
+  data.keepingData,
+  data.importingData,
   // Success, without a result.
   Type.Object({ kind: Type.Literal("done") }),
   Type.Object({

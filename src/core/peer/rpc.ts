@@ -1,6 +1,7 @@
 import type { AccessToken } from "../access/access-token.ts";
 import type { Keyring } from "../access/keyring.ts";
 import type { ManifestBlob } from "../data/data-set.ts";
+import type { ImportOrder, ImportState } from "../data/import.ts";
 import type { ErrorCode, ErrorDetails } from "../errors.ts";
 import type { GpuReport } from "../gpu/view.ts";
 import type { ChangedSource, SourcesQuery } from "../group/source-files.ts";
@@ -144,6 +145,8 @@ export type NodeRequest =
       readonly manifest: ManifestBlob;
       readonly sources: readonly NodeId[];
     }
+  /** Begins or continues to put the results of a task. Responds with `importing-data`. */
+  | { readonly kind: "import-data"; readonly order: ImportOrder }
   /** Reads a kept log tail. Responds with `tail`. */
   | { readonly kind: "tail"; readonly id: TaskId }
   /** Validates a submission against a task type that the caller lacks. Responds with `spec`. */
@@ -245,6 +248,7 @@ export type RpcResponse =
       readonly state: "whole" | "fetching" | "stalled";
       readonly missingBytes: number;
     }
+  | { readonly kind: "importing-data"; readonly put: ImportState }
   | { readonly kind: "account"; readonly exists: boolean }
   | { readonly kind: "directory"; readonly localId?: string; readonly isAbsent?: true }
   | { readonly kind: "tail"; readonly tail?: LogTail }

@@ -15,13 +15,15 @@ import { manifestOf, readData } from "../data-sets/read.ts";
 import { removeData, type RemoveDataDeps } from "../data-sets/remove.ts";
 import { dataSetView } from "../data-sets/views.ts";
 import { refreshData } from "../submission/resolve-data.ts";
+import { importData, type ImportDataDeps } from "./import-data.ts";
 
-type DataSetApiDeps = PutDeps & RemoveDataDeps;
+type DataSetApiDeps = PutDeps & RemoveDataDeps & ImportDataDeps;
 
 export function createDataSetApi(deps: DataSetApiDeps): DataSetControl {
   const { dataIndex, namedRecords } = deps;
   return {
     ...createPuts(deps),
+    importData: (actor, request) => importData(deps, actor, request),
     dataSets(actor) {
       assertLoaded(deps);
       const names = [...new Set(dataIndex.all().map(({ name }) => name))].toSorted();

@@ -40,7 +40,7 @@ export function createResultFiles(
   deps: ResultFilesDeps,
   substitute?: Substitute,
 ): Required<ResultFiles> {
-  const { replica, options, members, ports } = deps;
+  const { replica, members, ports } = deps;
   const chosen = new Map<number, ResultFiles>();
 
   async function read<T>(
@@ -53,14 +53,17 @@ export function createResultFiles(
     if (record === undefined || original === undefined) return act(ports.files, attempt);
     const n = attempt ?? newestAttemptOf(record);
     if (!chosen.has(n) && members.isAlive(original) && !hasHoldings(record)) {
-      return act(original === options.nodeId ? ports.files : remoteFiles(deps, original), attempt);
+      return act(filesOn(deps, original), attempt);
     }
     const files =
       chosen.get(n) ??
-      (await findFiles(deps, record, n, original).catch((error: unknown) => {
-        if (substitute === undefined || !(error instanceof BlanketError)) throw error;
-        return substitute(record, n, error);
-      }));
+      (await findHolder(deps, record, n, original).then(
+        (node) => filesOn(deps, node),
+        (error: unknown) => {
+          if (substitute === undefined || !(error instanceof BlanketError)) throw error;
+          return substitute(record, n, error);
+        },
+      ));
     chosen.set(n, files);
     // Always name the attempt, because another holder's newest attempt may be an earlier one.
     return act(files, n);
@@ -82,36 +85,39 @@ export function createResultFiles(
   };
 }
 
+function filesOn(deps: ResultFilesDeps, node: NodeId): ResultFiles {
+  return node === deps.options.nodeId ? deps.ports.files : remoteFiles(deps, node);
+}
+
 /** Finds a node that has the attempt's directory. @throws NODE_AWAY, NODE_SYNCING, FILES_GONE */
-async function findFiles(
+export async function findHolder(
   deps: ResultFilesDeps,
   record: TaskRecord,
   attempt: number,
   original: NodeId,
-): Promise<ResultFiles> {
+): Promise<NodeId> {
   const { ports, options, members } = deps;
   const self = options.nodeId;
   const holders = holdersOf(record, attempt);
   const isHere = holders.includes(self)
     ? await ports.files.hasAttempt(record.id, attempt)
     : await isInherited(deps, record, attempt);
-  if (isHere) return ports.files;
+  if (isHere) return self;
   const away: NodeId[] = [];
   for (const node of new Set([...holders, ...successorsOf(members, original)])) {
     if (node === self || members.isRetired(node)) continue;
     const files = remoteFiles(deps, node);
     try {
-      if ((await files.open(record.id, "", attempt)) !== undefined) return files;
+      if ((await files.open(record.id, "", attempt)) !== undefined) return node;
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
       // The logs can be readable although the directory is not.
-      if (error.code === "FILE_UNKNOWN") return files;
+      if (error.code === "FILE_UNKNOWN") return node;
       away.push(node);
     }
   }
   if (away.length > 0) throw holdersAway(deps, away);
-  if (!members.isRetired(original))
-    return original === self ? ports.files : remoteFiles(deps, original);
+  if (!members.isRetired(original)) return original;
   await assertKnowsCopies(deps, record, attempt);
   throw filesGone(record.id, members.nameOf(original));
 }

@@ -7,6 +7,7 @@ import { firstThatFit, fitToFrame } from "../base/frame-size.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
+import type { ImportHere } from "../data-sets/import.ts";
 import { keepData, type ServeDataDeps } from "../data-trees/serve.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
@@ -59,6 +60,7 @@ interface NodeRequestsDeps
   readonly named: NamedIndex;
   readonly typeVersions: TypeVersions;
   readonly deliveryLog: DeliveryLog;
+  readonly importHere: ImportHere;
 }
 
 /**
@@ -237,6 +239,7 @@ const fileRequestKinds = [
   "keep-copy",
   "keep-tail",
   "keep-data",
+  "import-data",
   "tail",
 ] as const;
 type FileRequest = Extract<NodeRequest, { kind: (typeof fileRequestKinds)[number] }>;
@@ -273,6 +276,8 @@ async function dispatchFiles(
       return deps.copies.receive(from, request);
     case "keep-data":
       return keepData(deps, request);
+    case "import-data":
+      return { kind: "importing-data", put: await deps.importHere(request.order) };
     case "tail": {
       const tail = await files.readTail(request.id);
       return { kind: "tail", ...(tail === undefined ? {} : { tail }) };

@@ -82,6 +82,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   "keep-copy": true,
   "keep-tail": true,
   "keep-data": true,
+  "import-data": true,
   tail: true,
   holding: true,
   account: true,

@@ -1,4 +1,5 @@
 import type { Actor } from "../../core/access/owner.ts";
+import type { ImportState } from "../../core/data/import.ts";
 import type { DataFile } from "../../core/data/manifest.ts";
 import type { DataSetView, PutState } from "../../core/data/view.ts";
 import type { Wanted } from "../../core/data/wanted.ts";
@@ -10,6 +11,14 @@ export interface PutRequest {
   readonly manifest: string;
   /** Also shares the data set. */
   readonly shared?: boolean | undefined;
+}
+
+export interface ImportRequest extends Pick<PutRequest, "name" | "shared"> {
+  /** A reference to a task whose files the actor may read. */
+  readonly task: string;
+  readonly path?: string | undefined;
+  /** Accepts a task that did not succeed. */
+  readonly force?: boolean | undefined;
 }
 
 export interface FileQuery {
@@ -55,6 +64,11 @@ export interface DataSetControl {
   putData(actor: Actor, request: PutRequest): Promise<PutState>;
   /** Stores the frames that `putData` has asked for. @throws UPLOAD_INVALID */
   sendData(actor: Actor, request: PutRequest, frames: AsyncIterable<Uint8Array>): Promise<void>;
+  /**
+   * Like `putData`, with the results of an ended task.
+   * @throws TASK_UNKNOWN, TRANSITION_ILLEGAL, FILE_UNKNOWN, FILES_GONE
+   */
+  importData(actor: Actor, request: ImportRequest): Promise<ImportState>;
   shareData(actor: Actor, name: string, isShared: boolean): Promise<DataSetView>;
   /** Removes one version, or all. Returns their numbers. @throws DATA_IN_USE */
   removeData(actor: Actor, reference: DataReference): Promise<readonly number[]>;

@@ -44,6 +44,7 @@ export function createDiskDataStore({ dataDirectory, hasTaskUser }: DataStoreOpt
     pathOf,
     list: () => list(root),
     unpack,
+    listResults: async (query) => (await import("./result-files.ts")).listResults(query),
     packedManifest: (tree) => ifExists(root, readFile(`${pathOf(tree)}.manifest`)),
     begin: (tree, packed) =>
       guarded(root, async () => {

@@ -10,12 +10,13 @@ import { encodedName } from "../../../core/file-name.ts";
 import { limits } from "../../../core/limits.ts";
 import { parseDataReference } from "../../../core/spec/data-use.ts";
 import type { DataSetControl, PutRequest } from "../../../ports/control/data-sets.ts";
+import type { PeopleControl } from "../../../ports/control/people.ts";
 import type { UploadControl } from "../../../ports/control/submit.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
-type Deps = RouteDeps<DataSetControl & Pick<UploadControl, "findUploads">>;
+type Deps = RouteDeps<DataSetControl & PeopleControl & Pick<UploadControl, "findUploads">>;
 
 export async function serveDataSets(app: FastifyInstance, deps: Deps): Promise<void> {
   const { control } = deps;
@@ -26,6 +27,13 @@ export async function serveDataSets(app: FastifyInstance, deps: Deps): Promise<v
       await putOf(deps, request, { ...request.params, ...request.body }),
     ),
   );
+  serve(app, routes.importData, async ({ actor, params, body }) => {
+    const name = nameOf(params.name);
+    const task = control.checksAccount(actor)
+      ? await control.admitToTask(actor, body.task, "restricted")
+      : body.task;
+    return control.importData(actor, { ...body, name, task });
+  });
   serve(app, routes.shareData, ({ actor, params, body }) =>
     control.shareData(actor, nameOf(params.name), body.shared),
   );
