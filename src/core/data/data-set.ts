@@ -61,6 +61,11 @@ export function digestOf(tree: DataTree): string {
   return tree.slice(tree.indexOf("/") + 1);
 }
 
+export function manifestMissing(sha256: string): BlanketError {
+  const message = `the manifest has not been uploaded; PUT it to /blob/${sha256}.`;
+  return new BlanketError("UPLOAD_INVALID", message, { sha256 });
+}
+
 export function isShared(set: DataSet | undefined, { account }: DataVersion): boolean {
   return set?.isShared === true && set.account === account;
 }

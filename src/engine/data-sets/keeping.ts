@@ -3,6 +3,7 @@
 import { backoffMs } from "../../core/backoff.ts";
 import type { DataVersion } from "../../core/data/data-set.ts";
 import { chooseKeepers, nextKeepers } from "../../core/data/keepers.ts";
+import { dataFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { sleep } from "../../core/sleep.ts";
@@ -11,6 +12,7 @@ import type { Loop, Resettable } from "../base/lifecycle.ts";
 import { isCaughtUp, type Session } from "../base/session.ts";
 import { type AgainInMs, createWorkQueue, type WorkQueue } from "../base/work-queue.ts";
 import type { DataFetcher } from "../data-trees/fetcher.ts";
+import { memberHas } from "../membership/feature-gate.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import { fetchOrderOf, keeperCandidates } from "./copies.ts";
@@ -77,7 +79,8 @@ function work(deps: KeepingDeps, key: string, retries: number, isStarted: () => 
   if (isSameSet(nextKeepers(candidates, keepers, chosen), keepers))
     return untilReplaced(deps, version);
   // If two holders act at once, the record takes the change of one.
-  const first = keepers.find(members.isAlive) ?? options.nodeId;
+  const isAble = (node: NodeId) => members.isAlive(node) && memberHas(members, node, dataFeature);
+  const first = keepers.find(isAble) ?? options.nodeId;
   if (first !== options.nodeId) return untilReplaced(deps, version);
   return replaceKeepers(deps, version, isCurrent).then(() => againInMs);
 }

@@ -7,6 +7,7 @@ import {
   type DataVersion,
   folderOf,
   type ManifestBlob,
+  manifestMissing,
   treeOf,
 } from "../../core/data/data-set.ts";
 import type { PutState } from "../../core/data/view.ts";
@@ -157,14 +158,9 @@ async function manifestBlob({ ports }: PutDeps, sha256: string): Promise<Manifes
   throw new BlanketError("UPLOAD_TOO_LARGE", message, { bytesMax });
 }
 
-export function manifestMissing(sha256: string): BlanketError {
-  const message = `the manifest has not been uploaded; PUT it to /blob/${sha256}.`;
-  return new BlanketError("UPLOAD_INVALID", message, { sha256 });
-}
-
 /**
  * Gets the unchanged files from the nodes that have the newest version, so that the client sends
- * only the changes. A node that sleeps probably has its client on the same machine, and no fast link.
+ * only the changes. A node that sleeps probably runs that client itself, and has no fast link.
  */
 async function takeFromNewest(deps: PutDeps, name: string, tree: DataTree, filling: Filling) {
   const { options, members, dataIndex, dataTrees } = deps;
@@ -200,14 +196,14 @@ export async function takeFrom(deps: PutDeps, version: DataVersion, filling: Fil
 
 const sliceEntries = 10_000;
 
-/** Tells the future keepers to fetch the files while they arrive here. */
+/** Tells the future keepers to fetch the files while they arrive here, and keeps the manifest. */
 function keepAsking({ ports }: PutDeps, upload: Upload): void {
   const now = ports.clock.monotonic();
   if (now - upload.askedAt < askEveryMs) return;
   upload.askedAt = now;
-  upload.search
-    .ask([])
-    .catch((error: unknown) => ports.log.warn("failed to copy a data set", { error }));
+  Promise.all([ports.files.keepBlob(upload.blob.sha256), upload.search.ask([])]).catch(
+    (error: unknown) => ports.log.warn("failed to copy a data set", { error }),
+  );
 }
 
 async function* copyingAhead(deps: PutDeps, upload: Upload, frames: AsyncIterable<Uint8Array>) {
@@ -236,10 +232,7 @@ export async function advanceUpload<T>(
   const { ports, members, dataIndex, dataTrees } = deps;
   const upload = await Promise.race([opening, sleep(ports.clock, waitMs)]);
   if (!upload) return { state: "preparing" };
-  const { tree, manifest, filling, search } = upload;
-  // It may have expired during a long transfer.
-  if ((await ports.files.keepBlob(upload.blob.sha256)) === undefined)
-    await ports.files.storeBlob(chunksOfBytes(manifest.packed), upload.blob.sizeBytes);
+  const { tree, filling, search } = upload;
   const wanted = filling?.wanted();
   if (filling !== undefined) keepAsking(deps, upload);
   if (filling && wanted) return { state: "sending", wanted, missingBytes: filling.missingBytes() };

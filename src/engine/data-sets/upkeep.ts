@@ -30,6 +30,7 @@ const restFactor = 20;
 /** Somebody may also change the files by hand. */
 const checkEveryMs = 7 * 24 * 3_600_000;
 const reviewMs = 3_600_000;
+const busyMs = 10_000;
 const retryMs = { first: 1_000, max: 60_000 };
 
 export function createUpkeep(deps: UpkeepDeps): Loop & Resettable {
@@ -68,9 +69,9 @@ export function createUpkeep(deps: UpkeepDeps): Loop & Resettable {
       if (folderOf(other.tree) === folderOf(tree)) checks.add(other.tree);
   });
   dataIndex.onVersion((after, before) => {
-    if (after !== undefined || before === undefined) return;
-    dataTrees.unpin(before.tree);
-    removals.add(before.tree);
+    if (after === undefined) return before && removals.add(before.tree);
+    // The record has arrived for which the tree was pinned.
+    if (!before || after.keepers.includes(deps.options.nodeId)) dataTrees.unpin(after.tree);
   });
   return loops;
 }
@@ -105,7 +106,9 @@ export function isUnrecorded(deps: UpkeepDeps, tree: DataTree): boolean {
   const { session, replica, members, dataIndex } = deps;
   const isAlone = members.isAlone() && !members.isAnyStopped();
   const knowsAll =
-    isCaughtUp(session) && replica.damaged.size === 0 && (session.hasMatchedPeer ?? isAlone);
+    isCaughtUp(session) &&
+    replica.damaged.size === 0 &&
+    (isAlone || session.hasMatchedPeer === true);
   return knowsAll && dataIndex.withTree(tree).length === 0;
 }
 
@@ -122,5 +125,5 @@ async function removeOrphan(deps: UpkeepDeps, tree: DataTree): Promise<number | 
   const isOrphan = (): boolean => dataIndex.withTree(tree).length === 0;
   await dataTrees.remove(tree, () => isCaughtUp(session) && isOrphan() && !isRead(deps, tree));
   const isLeft = isOrphan() && dataTrees.all().some((each) => each.tree === tree);
-  return isLeft ? retryMs.max : undefined;
+  return isLeft ? busyMs : undefined;
 }

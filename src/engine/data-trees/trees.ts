@@ -2,7 +2,7 @@ import { folderOf } from "../../core/data/data-set.ts";
 import { encodeFrames, type Frame } from "../../core/data/frames.ts";
 import type { Manifest } from "../../core/data/manifest.ts";
 import { eachWanted, type Wanted } from "../../core/data/wanted.ts";
-import { errnoOf } from "../../core/errors.ts";
+import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { roomBytes } from "../../core/health/disk.ts";
 import { noRoom } from "../../core/output/large-files.ts";
 import type { DataTree } from "../../core/spec/data-use.ts";
@@ -78,7 +78,8 @@ interface State {
   readonly listeners: Parameters<DataTrees["onChange"]>[0][];
 }
 
-const pinMs = 10 * 60_000;
+/** Far longer than it takes to decide a record. */
+const pinMs = 2 * 60_000;
 /** After that, a transfer continues only after the node has read the files that have arrived. */
 const openMs = 10 * 60_000;
 /** A new tree looks for its files in this many of those that were used last. */
@@ -220,6 +221,14 @@ function fillingOf(
 ): Filling {
   const { clock } = state.deps.ports;
   let finishing: Promise<void> | undefined;
+
+  /** After it was closed, the tree may have been deleted and begun again. */
+  function goOn(): void {
+    if (state.open.get(tree)?.filling === filling) return stayOpen(state, tree);
+    if (finishing !== undefined) return;
+    throw new BlanketError("STORE_UNAVAILABLE", "the transfer was idle for too long; try again.");
+  }
+
   async function finish(): Promise<void> {
     try {
       await state.locks.run(tree, seal);
@@ -229,17 +238,27 @@ function fillingOf(
       close(state, tree);
     }
   }
+
   async function* keepingOpen(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const chunk of stream) {
-      stayOpen(state, tree);
+      goOn();
       yield chunk;
     }
   }
-  return {
+
+  const filling: Filling = {
     ...intake,
+    wanted() {
+      goOn();
+      return intake.wanted();
+    },
     receive: (stream) => intake.receive(keepingOpen(stream)),
-    finish: () => (finishing ??= finish()),
+    finish() {
+      goOn();
+      return (finishing ??= finish());
+    },
   };
+  return filling;
 }
 
 async function* framesOf(
