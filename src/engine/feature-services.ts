@@ -7,7 +7,7 @@ import { createDemand } from "./data-sets/demand.ts";
 import { createImports } from "./data-sets/import.ts";
 import { createKeeping } from "./data-sets/keeping.ts";
 import { spareCopies } from "./data-sets/spare-copies.ts";
-import { createDataHook } from "./data-sets/start-hook.ts";
+import { createDataGate } from "./data-sets/start-hook.ts";
 import { createUpkeep } from "./data-sets/upkeep.ts";
 import { createFileReader } from "./files/submitted-files.ts";
 import { createGroupAdvancer } from "./groups/advancer.ts";
@@ -75,7 +75,7 @@ function createGroupServices(cluster: ClusterServices) {
   lifecycle.add(createGangWatch({ ...services, groupDriver }));
   const readSource = createSourceReader(services);
   // Before the barrier, so that no rank of a gang starts while another lacks its data.
-  services.startHooks.add(createDataHook(services));
+  services.startHooks.add(lifecycle.add(createDataGate(services)).startHook);
   services.startHooks.add(createNoteFilesHook(services, readSource));
   services.startHooks.add(createGangBarrier(services));
   services.startHooks.add(createGangCleanupHook(services));

@@ -5,22 +5,31 @@ import { type DataVersion, folderOf, isShared, whyClosedTo } from "../../core/da
 import { referenceText } from "../../core/spec/data-use.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
+import type { Loop, Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
-import { errorMessage } from "../base/session.ts";
+import { errorMessage, type Session } from "../base/session.ts";
+import { createWorkQueue, type WorkQueue } from "../base/work-queue.ts";
 import type { DataTrees } from "../data-trees/trees.ts";
 import type { Prepared, StartHook } from "../execution/start-hooks.ts";
 import type { DataIndex } from "../replica/data-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 
-interface DataHookDeps {
+interface DataGateDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
+  readonly session: Session;
   readonly named: NamedIndex;
   readonly dataIndex: DataIndex;
   readonly dataTrees: DataTrees;
 }
 
-export function createDataHook(deps: DataHookDeps): StartHook {
+export interface DataGate extends Loop, Resettable {
+  readonly startHook: StartHook;
+}
+
+const retryMs = 60_000;
+
+export function createDataGate(deps: DataGateDeps): DataGate {
   const { ports, named, dataIndex, dataTrees } = deps;
   const turns = createKeyedQueue<string>();
   const admit = (version: DataVersion): Promise<void> => {
@@ -28,42 +37,55 @@ export function createDataHook(deps: DataHookDeps): StartHook {
     return turns.run(folder, async () => ports.data.admit(folder, await readerOf(deps, version)));
   };
 
-  // It may no longer be shared.
-  named.onChange("data-set", (name) => {
-    const folders = new Set(dataTrees.all().map(({ tree }) => folderOf(tree)));
-    for (const version of dataIndex
-      .versionsOf(name)
-      .filter(({ tree }) => folders.delete(folderOf(tree)))) {
-      admit(version).catch((error: unknown) =>
-        ports.log.warn("failed to set the readers of a data set", { name, error }),
-      );
-    }
+  // A data set may no longer be shared.
+  const queue: WorkQueue<string> = createWorkQueue<string>(deps, {
+    name: "data-readers",
+    concurrency: 1,
+    async work(name) {
+      const folders = new Set(dataTrees.all().map(({ tree }) => folderOf(tree)));
+      for (const version of dataIndex.versionsOf(name))
+        if (folders.delete(folderOf(version.tree))) await admit(version);
+      return undefined;
+    },
+    onError(error, name) {
+      ports.log.warn("failed to set the readers of a data set", { name, error });
+      return retryMs;
+    },
+    scan: () => named.all("data-set").forEach(({ name }) => queue.add(name)),
   });
+  named.onChange("data-set", queue.add);
 
-  async function prepare(spec: TaskSpec): Promise<Prepared> {
-    for (const use of spec.data ?? []) {
-      if (dataIndex.isGone(use))
-        return { kind: "failed", reason: `its data set ${referenceText(use)} was removed.` };
-      const version = dataIndex.find(use);
-      if (version === undefined) return { kind: "incomplete" };
-      const reason = whyClosedTo(runsAs(spec), named.get("data-set", use.name), version);
-      if (reason !== undefined) return { kind: "failed", reason };
-      if (!dataTrees.use(version.tree)) return { kind: "unstarted" };
-      await admit(version);
-    }
-    return { kind: "ready" };
-  }
-
-  return ({ task }) => {
-    const { spec } = task.working.decided;
-    if (spec.data === undefined) return undefined;
-    return prepare(spec).catch((error: unknown) => {
-      return { kind: "unprepared", cause: "unprepared", text: errorMessage(error) };
-    });
+  return {
+    ...queue,
+    startHook({ task }) {
+      const { spec } = task.working.decided;
+      if (spec.data === undefined) return undefined;
+      return prepare(deps, spec, admit).catch((error: unknown) => {
+        return { kind: "unprepared", cause: "unprepared", text: errorMessage(error) };
+      });
+    },
   };
 }
 
-async function readerOf({ ports, options, named }: DataHookDeps, version: DataVersion) {
+async function prepare(
+  { named, dataIndex, dataTrees }: DataGateDeps,
+  spec: TaskSpec,
+  admit: (version: DataVersion) => Promise<void>,
+): Promise<Prepared> {
+  for (const use of spec.data ?? []) {
+    if (dataIndex.isGone(use))
+      return { kind: "failed", reason: `its data set ${referenceText(use)} was removed.` };
+    const version = dataIndex.find(use);
+    if (version === undefined) return { kind: "incomplete" };
+    const reason = whyClosedTo(runsAs(spec), named.get("data-set", use.name), version);
+    if (reason !== undefined) return { kind: "failed", reason };
+    if (!dataTrees.use(version.tree)) return { kind: "unstarted" };
+    await admit(version);
+  }
+  return { kind: "ready" };
+}
+
+async function readerOf({ ports, options, named }: DataGateDeps, version: DataVersion) {
   const { name, account } = version;
   const isOpen = account === undefined && !options.hasAccounts;
   if (isOpen || isShared(named.get("data-set", name), version)) return "all";
