@@ -1,13 +1,11 @@
 import { setImmediate } from "node:timers/promises";
 
-/** Short enough that a node answers its peers and clients in time. */
-const busyMsMax = 10;
-
 /**
  * A blocking call on a small file is several times as fast as one through the thread pool. A loop
- * of such calls awaits the result after each file, which lets the rest of the program run.
+ * of such calls awaits the result after each file, which lets the rest of the program run. The default
+ * is short enough that a node answers its peers and clients in time.
  */
-export function createPace(): () => Promise<void> | undefined {
+export function createPace(busyMsMax = 10): () => Promise<void> | undefined {
   let since = performance.now();
   async function pause(): Promise<void> {
     await setImmediate();

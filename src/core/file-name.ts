@@ -18,6 +18,14 @@ export function hasNul(name: string): boolean {
   return name.includes("\0") && name.replaceAll(rawByte, "").includes("\0");
 }
 
+/** Whether valid UTF-8 is written as raw bytes, which would give one name two spellings. */
+export function hasRawText(name: string): boolean {
+  return (name.match(/(?:\0[89a-f][0-9a-f]){2,}/g) ?? []).some((run) => {
+    const bytes = Uint8Array.from(run.split("\0").slice(1), (hex) => Number.parseInt(hex, 16));
+    return /[^\uFFFD]/.test(new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes));
+  });
+}
+
 /** For messages and listings: `caf\xe9`. */
 export function shownName(name: string): string {
   return name.replaceAll(rawByte, String.raw`\x$1`);

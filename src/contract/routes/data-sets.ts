@@ -94,7 +94,8 @@ const bytes = (contentMediaType: string, description: string) =>
 const frames = "For each file a line `SHA256 OFFSET LENGTH`, and then that many bytes.";
 
 const reading = { method: "GET", scope: "read", params: ofVersion } as const;
-const readFaults = ["DATA_UNKNOWN", "NODE_AWAY"] as const;
+const nameFaults = ["FIELD_INVALID", "DATA_UNKNOWN"] as const;
+const readFaults = [...nameFaults, "NODE_AWAY"] as const;
 const changeFaults = ["FEATURE_UNSUPPORTED", "TASK_UNDECIDED"] as const;
 
 export const listDataSets = {
@@ -110,7 +111,7 @@ export const getDataSet = {
   path: "/data/:name",
   summary: "Get a data set with all its versions, or with the one that is named.",
   answers: { 200: DataSet },
-  errors: ["DATA_UNKNOWN"],
+  errors: nameFaults,
 } as const satisfies Route;
 
 export const listDataFiles = {
@@ -196,7 +197,13 @@ export const sendData = {
   params: Type.Object({ ...ofSet.properties, manifest }),
   body: plainBody("application/octet-stream", frames, `${exampleSha256} 0 8\nfrogs,5\n`),
   answers: { 200: Type.Object({}) },
-  errors: ["UPLOAD_INVALID", "UPLOAD_TOO_LARGE"],
+  errors: [
+    "FIELD_INVALID",
+    "UPLOAD_INVALID",
+    "UPLOAD_TOO_LARGE",
+    "FEATURE_UNSUPPORTED",
+    "NOT_ISOLATED",
+  ],
 } as const satisfies Route;
 
 export const importData = {
@@ -253,5 +260,5 @@ export const removeData = {
       removed: Type.Array(Type.Integer(), { description: "The numbers of the versions." }),
     }),
   },
-  errors: ["DATA_UNKNOWN", "DATA_IN_USE", ...changeFaults],
+  errors: [...nameFaults, "DATA_IN_USE", ...changeFaults],
 } as const satisfies Route;

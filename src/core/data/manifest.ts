@@ -1,7 +1,7 @@
 // The list of a version's files. @see docs/data-reference.md#the-manifest
 
 import { BlanketError, orUndefined } from "../errors.ts";
-import { hasNul, shownName } from "../file-name.ts";
+import { hasNul, hasRawText, shownName } from "../file-name.ts";
 import { exceedsBytes } from "../input/text.ts";
 import { limits } from "../limits.ts";
 import { partBytesMax } from "../output/upload-path.ts";
@@ -127,7 +127,8 @@ function parseLine(line: Uint8Array, index: number): DataFile {
 function pathProblem(file: DataFile): string | undefined {
   const { path, sizeBytes } = file;
   if (isDirectory(file) && sizeBytes > 0) return "is a directory, but has a size";
-  if (hasNul(path) || /\p{Surrogate}/u.test(path)) return "has a character that no name can have";
+  if (hasNul(path) || hasRawText(path) || /\p{Surrogate}/u.test(path))
+    return "has a character that no name can have";
   // A raw byte is written as three characters.
   const sized = path.replaceAll(/\0../g, "_");
   if (exceedsBytes(sized, limits.dataPathBytesMax))

@@ -50,6 +50,8 @@ export function createDataSetApi(deps: DataSetApiDeps): DataSetControl {
       contentOf(deps, await readable(deps, actor, reference), wanted),
     dataFile: async (actor, reference, path) =>
       fileOf(deps, await readable(deps, actor, reference), path),
+    assertMayPutData: (actor, name) =>
+      assertMayWrite(actor, name, deps.named.get("data-set", name)),
     async shareData(actor, name, isShared) {
       await readable(deps, actor, { name });
       await namedRecords.update("data-set", name, (set) => {

@@ -261,7 +261,7 @@ function whyUnfinished(
   const kind = blocker?.kind;
   if (kind === "type-paused" && !group) return { cause: kind, text: describePausedType(spec.type) };
   const noData = state === "WAITING" ? whyAwaitsData(deps, record, blocker) : undefined;
-  if (noData !== undefined) return noData;
+  if (noData !== undefined) return withCap(deps, record, noData);
   const inGang = gangReason(deps, record);
   if (inGang !== undefined) return { cause: "gang", text: deps.stalls.explain(record.id, inGang) };
   if (blocker?.kind === "restrained" && !isOrHasHeldAttempt(deps, record))
@@ -286,7 +286,7 @@ function withCap(deps: PresenterDeps, record: TaskRecord, reason: Reason | null)
   return text === undefined ? reason : { cause: "gpu-cap", text };
 }
 
-const busyCauses = new Set<TaskCause>(["slots-busy", "resources-busy", "pool"]);
+const busyCauses = new Set<TaskCause>(["slots-busy", "resources-busy", "pool", "data"]);
 
 function withSubmitters(deps: PresenterDeps, record: TaskRecord, reason: Reason | null) {
   if (reason === null || !busyCauses.has(reason.cause)) return reason;

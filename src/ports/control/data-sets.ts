@@ -57,6 +57,8 @@ export interface DataSetControl {
     reference: DataReference,
     path: string,
   ): Promise<{ readonly sizeBytes: number; readonly content: AsyncIterable<Uint8Array> }>;
+  /** By this node's records. Each change checks it again. */
+  assertMayPutData(actor: Actor, name: string): void;
   /**
    * Begins or continues a `put`, and waits up to a second for progress. The version is created only
    * within such a call. @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE

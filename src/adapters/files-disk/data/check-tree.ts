@@ -25,7 +25,8 @@ const clockStepMs = 20;
 
 /** See `DataStore.check`. */
 export async function checkTree(top: string, manifest: Manifest): Promise<string | undefined> {
-  const pace = createPace();
+  // The next task starts meanwhile, which takes many turns of the event loop.
+  const pace = createPace(1);
   const startedAt = Date.now() - clockStepMs;
   const directories = await directoriesOf(manifest, pace);
   const check = { top, manifest, directories, trustedUntil: checkedAt(top) };

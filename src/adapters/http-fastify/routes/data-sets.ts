@@ -4,8 +4,8 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import * as routes from "../../../contract/routes/data-sets.ts";
 import { invalid } from "../../../contract/schema/text-checks.ts";
+import { manifestMissing } from "../../../core/data/data-set.ts";
 import { parseRanges } from "../../../core/data/wanted.ts";
-import { BlanketError } from "../../../core/errors.ts";
 import { encodedName } from "../../../core/file-name.ts";
 import { limits } from "../../../core/limits.ts";
 import { parseDataReference } from "../../../core/spec/data-use.ts";
@@ -103,11 +103,11 @@ async function putOf(
   put: PutRequest,
 ): Promise<PutRequest> {
   const name = nameOf(put.name);
+  control.assertMayPutData(request.actor, name);
   const { manifest: sha256 } = put;
   const found =
     /^[0-9a-f]{64}$/.test(sha256) &&
     (await controlFor(request, control).findUploads([sha256], true));
   if (found && found.size > 0) return { ...put, name };
-  const message = "the manifest has not been uploaded; PUT it to /blob/SHA256.";
-  throw new BlanketError("UPLOAD_INVALID", message, { sha256 });
+  throw manifestMissing(sha256.slice(0, 64));
 }
