@@ -319,6 +319,7 @@ export function createFakeControl(): FakeControl {
     appliedTypes: () => [],
     pausedTypes: () => [],
     pools: () => [],
+    dataSets: () => [],
     async type(name) {
       if (name === fakeType.name) return fakeType;
       throw new BlanketError("TYPE_NOT_FOUND", `there is no task type ${name}.`);

@@ -6,6 +6,8 @@
  * @module-tag smoke
  */
 import { createHash } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
@@ -13,7 +15,7 @@ import { createCli, type Started } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { skipUnless } from "../support/needs.ts";
 import { canRun } from "../support/systems/box.ts";
-import { type RouteRule, routeRules } from "../support/systems/route-rules.ts";
+import { canaryData, type RouteRule, routeRules } from "../support/systems/route-rules.ts";
 import { startSharedNode, type Who } from "../support/systems/shared-node.ts";
 
 const declared = '[[environment.required]]\nname = "WORD"';
@@ -43,6 +45,20 @@ const waiting = () => submit({ ...job("true"), tags: ["nowhere"] });
 async function schedule(name: string) {
   await lab.ask(alice, `PUT /schedule/${name}`, { when: "@yearly", task: job("true") });
   return name;
+}
+
+/** Does nothing if the data set exists. */
+async function putCats() {
+  const { manifest, packed, files } = canaryData;
+  const path = join(lab.directory, "manifest.gz");
+  writeFileSync(path, packed);
+  await lab.ask(alice, `PUT /blob/${manifest}`, `@${path}`);
+  const [{ sha256: hash, sizeBytes, bytes }] = files;
+  await lab.ask(alice, `PUT /data/cats/upload/${manifest}`, `${hash} 0 ${sizeBytes}\n${bytes}`);
+  await eventually("the data set exists", async () => {
+    return (await lab.ask(alice, "POST /data/cats/upload", { manifest })).state === "done";
+  });
+  return "cats";
 }
 
 async function submitWork() {
@@ -100,6 +116,10 @@ let schedules = 0;
 async function requestFor(route: string, { who, on, query }: RouteRule): Promise<string> {
   // The unknown parameter is refused after the caller has been admitted, so nothing changes.
   if (who === "admin") return `${route.replaceAll(/:\w+|\*/g, ids.ended)}?unknown=1`;
+  if (route.includes(" /data/")) {
+    const path = route.replace(":name", await putCats()).replace(":manifest", canaryData.manifest);
+    return query ? `${path}?${query}` : path;
+  }
   const isChange = who === "owner" && !route.startsWith("GET") && on === undefined;
   const isSchedule = route.includes(" /schedule/");
   const name = isChange && isSchedule ? await schedule(`s${schedules++}`) : "nightly";

@@ -14,6 +14,7 @@ import { exampleId, exampleKey } from "../../../src/contract/routes/shared.ts";
 import { readDescription, type DescribedOperation } from "../../support/description.ts";
 import { offeredStates, startLiveRest, type LiveRest } from "../../support/live-rest.ts";
 import { multipartBody, startRest, type Answer, type Asked } from "../../support/rest.ts";
+import { exampleData } from "./data-cases.ts";
 
 const rest = await startRest();
 const document = (await rest.ask("GET", "/openapi.json")).json() as OpenapiDocument;
@@ -41,6 +42,9 @@ const refusedHere: Readonly<Record<string, number>> = {
   "POST /cluster/recovery": 409,
   "GET /node/{id}/evacuation": 409,
   "DELETE /token/{id}": 404,
+  // The examples name no real manifest. data-cases.ts does.
+  "POST /data/{name}/upload": 400,
+  "PUT /data/{name}/upload/{manifest}": 400,
   "POST /token/redeem": 410,
   "DELETE /secret/{name}": 404,
   "DELETE /task_type/{name}": 404,
@@ -145,6 +149,13 @@ function examplesOf({ path, operation }: DescribedOperation): readonly ExampleRe
   ];
 }
 
+async function putExample(ask: LiveRest["ask"]): Promise<void> {
+  const { manifest, packed, files } = exampleData;
+  await ask("PUT", `/blob/${manifest}`, { body: packed });
+  await ask("PUT", `/data/cats/upload/${manifest}`, { body: `${files[0].sha256} 0 8\nfrogs,5\n` });
+  await ask("POST", "/data/cats/upload", { body: JSON.stringify({ manifest }) });
+}
+
 /** Not every task can be retried, and not every one paused: one of them has to do. */
 async function askInSomeState(
   { ask, taskIn }: LiveRest,
@@ -153,6 +164,7 @@ async function askInSomeState(
 ): Promise<Answer> {
   const shown = `/${exampleId.slice(0, 8)}`;
   if (path.startsWith("/pool/db")) await ask("PUT", "/pool/db/limit", { body: '{"limit":2}' });
+  if (path.startsWith("/data/cats")) await putExample(ask);
   if (path.startsWith("/schedule/backup") && method !== "PUT") {
     const body = JSON.stringify({
       when: "@daily",

@@ -1,6 +1,7 @@
 import { endedTask, taskIdAt } from "../../support/stored.ts";
 import { backupCases } from "./backup-cases.ts";
 import { justAsked, type OperationCases } from "./case.ts";
+import { dataCases } from "./data-cases.ts";
 import { linkCases } from "./link-cases.ts";
 import { logCases } from "./log-cases.ts";
 import { namedCases } from "./named-cases.ts";
@@ -342,6 +343,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
   },
   ...justAsked("/schedule/"),
   ...namedCases,
+  ...dataCases,
   ...streamCases,
   ...backupCases,
   ...justAsked("/version"),

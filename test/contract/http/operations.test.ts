@@ -12,6 +12,7 @@ import { readDescription, type DescribedOperation } from "../../support/descript
 import { hookSecret, hookTable } from "../../support/hooks.ts";
 import { offeredStates, startLiveRest, type LiveRest } from "../../support/live-rest.ts";
 import type { Case } from "./case.ts";
+import { exampleData } from "./data-cases.ts";
 import { operationCases } from "./operation-cases.ts";
 
 let live: LiveRest;
@@ -20,6 +21,7 @@ beforeAll(async () => {
   live = await startLiveRest({ knowsBadger: true });
   await live.ask("PUT", "/secret/GIT_HOOK", bodyOf({ value: hookSecret }));
   await live.ask("PUT", "/task_type/hooked", bodyOf({ toml: `command = "true"${hookTable()}` }));
+  await live.ask("PUT", `/blob/${exampleData.manifest}`, bodyOf(exampleData.packed));
   const document = (await live.ask("GET", "/openapi.json")).json() as OpenapiDocument;
   described = readDescription(document);
 });

@@ -1,5 +1,9 @@
 /** Who may use each route in a cluster with `accounts`. A route without a row fails a test. */
 
+import { versionOf } from "../data-sets.ts";
+
+export const canaryData = versionOf({ "canary.txt": "canary in a data set" });
+
 export interface RouteRule {
   /**
    * - `all`: everybody, but only the owner and admins get anything private
@@ -69,6 +73,16 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /owner/": all,
   "GET /owner/hours": all,
   "GET /secret/": all,
+  "GET /data/": all,
+  "GET /data/:name": owner,
+  "GET /data/:name/files": secret,
+  "GET /data/:name/file": { ...secret, query: "path=canary.txt" },
+  "GET /data/:name/manifest": owner,
+  "GET /data/:name/content": { ...secret, query: "ranges=0-1" },
+  "POST /data/:name/upload": { ...owner, body: { manifest: canaryData.manifest } },
+  "PUT /data/:name/upload/:manifest": owner,
+  "PATCH /data/:name": { ...owner, body: { shared: false } },
+  "DELETE /data/:name": owner,
   "GET /stats": all,
   "GET /stats/current": all,
   "GET /task_type/": all,

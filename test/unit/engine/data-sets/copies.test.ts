@@ -1,0 +1,148 @@
+/** Goal: work goes where its data is, nodes fetch it before a claim, and copies are kept right. */
+import { describe, expect, it } from "vitest";
+
+import { admin, reading, startDataCluster } from "../../../support/data-cluster.ts";
+import { range, trio } from "../../../support/group-cluster.ts";
+
+const cats = { "a.jpg": "aaaa", "b/c.jpg": "cccccc" };
+const five = [...trio, "stoat", "vole"];
+const gib = 2 ** 30;
+
+async function withCats(names = trio, member = {}) {
+  const lab = await startDataCluster(names, member);
+  const { version } = await lab.put("cats", cats);
+  const others = names.filter((node) => !version.keepers.includes(node));
+  return { lab, version, keepers: version.keepers, others };
+}
+
+/** Makes the node's disk wait before it begins a tree, until the result is called. */
+function holdBack(lab, node: string): () => void {
+  const store = lab.machines[node].data();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const { begin } = store;
+  store.begin = (...request) => promise.then(() => begin(...request));
+  return resolve;
+}
+
+describe("a task with data", () => {
+  it("starts on a node that has it, with the exact version, and nothing is copied", async () => {
+    const { lab, version, keepers, others } = await withCats(five);
+    for (const node of others) {
+      const task = await lab.ended(await lab.job("read", reading("cats:in"), node));
+      expect(task.data).toEqual(["cats@1:in"]);
+      expect(keepers).toContain(task.node);
+    }
+    expect(lab.runs[0].environment["BLANKET_DATA_IN"]).toBe(
+      `/memory/datasets/cats/${version.digest}`,
+    );
+    expect(lab.holders(version)).toEqual(keepers);
+  });
+
+  it("makes one node fetch it if the holders are busy, and holds no slot meanwhile", async () => {
+    const { lab, version, keepers, others } = await withCats(five, { slots: 1 });
+    lab.script["long"] = { runMs: 600_000 };
+    for (const node of keepers) await lab.job("long", { tags: [node] });
+    const releases = others.map((node) => holdBack(lab, node));
+    const task = await lab.job("read", reading("cats"));
+    await lab.pass(8_000);
+    const waiting = await lab.find(task);
+    expect(waiting).toMatchObject({ state: "WAITING", cause: "data" });
+    const [fetcher] = waiting.reason.split(" ");
+    expect(waiting.reason).toBe(`${fetcher} is fetching cats@1: 0 B of 10 B`);
+    expect((await lab.ended(await lab.job("other", { tags: [fetcher] }))).state).toBe("SUCCESS");
+
+    for (const release of releases) release();
+    expect((await lab.ended(task)).node).toBe(fetcher);
+    expect(lab.holders(version)).toEqual([...keepers, fetcher].toSorted());
+  });
+
+  it("spreads a sweep over all nodes, although a keeper dies", async () => {
+    const { lab, keepers } = await withCats(five, { slots: 1 });
+    lab.script["sweep"] = { runMs: 5_000 };
+    lab.machines[keepers[0]].cutPower();
+    const sweep = await lab.job("sweep", { ...reading("cats"), ...range(16) });
+    expect((await lab.ended(sweep)).state).toBe("SUCCESS");
+    expect(new Set(lab.runs.map(({ node }) => node)).size).toBe(4);
+  });
+
+  it("gives a gang its data on all nodes before any claims", async () => {
+    const { lab, others } = await withCats();
+    const release = holdBack(lab, others[0]);
+    const gang = await lab.job("gang", { ...reading("cats"), gang: 3 });
+    await lab.pass(5_000);
+    expect(await lab.find(gang)).toMatchObject({ cause: "data" });
+    expect((await lab.members(gang)).map(({ state }) => state)).toEqual(Array(3).fill("WAITING"));
+    release();
+    expect((await lab.ended(gang)).state).toBe("SUCCESS");
+  });
+
+  it("passes over a node without room, and says so if no other can run it", async () => {
+    const { lab, others } = await withCats();
+    lab.machines[others[0]].setFreeBytes(gib + 100);
+    const task = await lab.job("read", { ...reading("cats"), tags: others });
+    await lab.pass(3_000);
+    expect((await lab.find(task)).reason).toMatch(/cannot fetch cats@1: .* to spare/);
+    lab.machines[others[0]].setFreeBytes(100 * gib);
+    await lab.pass(31_000);
+    expect((await lab.ended(task)).state).toBe("SUCCESS");
+  });
+
+  it("gets the newest version on a node that has just returned", async () => {
+    const { lab } = await withCats();
+    lab.machines.badger.killDaemon();
+    await lab.put("cats", { newer: "file" }, "rabbit");
+    await lab.start("badger");
+    expect((await lab.job("read", reading("cats"), "badger")).data).toEqual(["cats@2"]);
+  });
+});
+
+describe("the copies of a version", () => {
+  it("get a new keeper after an hour's absence, and not after a reboot", async () => {
+    const { lab, keepers, others } = await withCats();
+    lab.machines[keepers[0]].cutPower();
+    await lab.pass(600_000);
+    expect((await lab.version("cats")).keepers).toEqual(keepers);
+    await lab.pass(3_100_000);
+    expect((await lab.version("cats")).keepers).toEqual([keepers[1], ...others].toSorted());
+  });
+
+  it("are repaired after a task has changed one, and the record notes that", async () => {
+    const { lab, version, keepers } = await withCats();
+    lab.script["vandal"] = { runMs: 1_000 };
+    const task = await lab.job("vandal", { ...reading("cats"), tags: [keepers[0]] });
+    await lab.started("vandal");
+    lab.treeOf(keepers[0], version).files.get("a.jpg").bytes = Buffer.from("oops");
+    await lab.ended(task);
+    await lab.pass(3_000);
+    const { isWhole, files } = lab.treeOf(keepers[0], version);
+    expect([isWhole, files.get("a.jpg").bytes.toString()]).toEqual([true, "aaaa"]);
+  });
+
+  it("keep tasks from a damaged last copy, until the files are put again", async () => {
+    const { lab, version } = await withCats(["rabbit"]);
+    lab.treeOf("rabbit", version).files.delete("a.jpg");
+    await lab.ended(await lab.job("first", reading("cats")));
+    await lab.pass(1_000);
+    const task = await lab.job("second", reading("cats"));
+    await lab.pass(15_000);
+    expect((await lab.find(task)).reason).toMatch(/no reachable node with an intact copy/);
+    const [{ problems }] = await lab.at(async (control) => control.dataSets(admin));
+    expect(problems).toMatchObject([{ cause: "lost" }]);
+    expect(await lab.put("cats", cats)).toMatchObject({ created: false, sentBytes: 4 });
+    expect((await lab.ended(task)).state).toBe("SUCCESS");
+  });
+
+  it("go if they are spare when space is short, but not while no keeper answers", async () => {
+    const { lab, version, keepers, others } = await withCats(five);
+    for (const node of others.slice(0, 2))
+      await lab.ended(await lab.job("read", { ...reading("cats"), tags: [node] }));
+    for (const node of [others[0], ...keepers]) lab.machines[node].setFreeBytes(1);
+    await lab.pass(10_000);
+    expect(lab.holders(version)).toEqual([...keepers, others[1]].toSorted());
+
+    for (const node of keepers) lab.machines[node].cutPower();
+    lab.machines[others[1]].setFreeBytes(1);
+    await lab.pass(60_000);
+    expect(lab.treeOf(others[1], version).isWhole).toBe(true);
+  });
+});
