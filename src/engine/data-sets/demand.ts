@@ -71,7 +71,7 @@ export function createDemand(deps: DemandDeps): Demand {
   const { ports, dataIndex, dataTrees, dataFetcher, picker } = deps;
   const state: State = { deps, waits: new WeakMap(), awaited: new Set() };
   const queue = createWorkQueue<"review">(deps, {
-    name: "data-demand",
+    name: "data_demand",
     concurrency: 1,
     work: () => review(state),
     onError(error) {

@@ -34,7 +34,7 @@ const renewMs = 5_000;
 export function createKeeping(deps: KeepingDeps): Loop & Resettable {
   const { ports, members, dataIndex, dataTrees } = deps;
   const queue: WorkQueue<string> = createWorkQueue<string>(deps, {
-    name: "data-keepers",
+    name: "data_keepers",
     concurrency: transfersMax,
     work: (key, retries) => work(deps, key, retries, queue.isStarted),
     onError(error, key, retries) {

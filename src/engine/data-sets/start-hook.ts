@@ -39,7 +39,7 @@ export function createDataGate(deps: DataGateDeps): DataGate {
 
   // A data set may no longer be shared.
   const queue: WorkQueue<string> = createWorkQueue<string>(deps, {
-    name: "data-readers",
+    name: "data_readers",
     concurrency: 1,
     async work(name) {
       const folders = new Set(dataTrees.all().map(({ tree }) => folderOf(tree)));

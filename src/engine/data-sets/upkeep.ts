@@ -42,9 +42,9 @@ export function createUpkeep(deps: UpkeepDeps): Loop & Resettable {
   };
   const queueOf = <K>(name: string, work: (key: K) => Promise<number | undefined>) =>
     loops.add(createWorkQueue<K>(deps, { name, concurrency: 1, work, onError }));
-  const checks = queueOf("data-checks", createChecker(deps));
-  const notes = queueOf("data-damage", (damage: FoundDamage) => noteDamage(deps, damage));
-  const removals = queueOf("data-removals", (tree: DataTree) => removeOrphan(deps, tree));
+  const checks = queueOf("data_checks", createChecker(deps));
+  const notes = queueOf("data_damage", (damage: FoundDamage) => noteDamage(deps, damage));
+  const removals = queueOf("data_removals", (tree: DataTree) => removeOrphan(deps, tree));
 
   function review(): void {
     const now = ports.clock.now();
