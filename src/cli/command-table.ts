@@ -1,4 +1,5 @@
 import type { Command } from "./command.ts";
+import { dataCommands } from "./data/subcommands.ts";
 import type { Declaration } from "./outline/outline.ts";
 import { scheduleCommands } from "./schedule/subcommands.ts";
 
@@ -25,6 +26,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     reject: async () => (await import("./commands/reject.ts")).Reject,
     rm: async () => (await import("./commands/rm.ts")).Rm,
     schedule: async () => (await import("./commands/schedule.ts")).Schedule,
+    data: async () => (await import("./commands/data.ts")).Data,
     progress: async () => (await import("./commands/progress.ts")).Progress,
     inputs: async () => (await import("./commands/inputs.ts")).Inputs,
     checkpoint: async () => (await import("./commands/checkpoint.ts")).Checkpoint,
@@ -90,5 +92,7 @@ export const commands: CommandLoaders = Object.fromEntries(
 
 /** Subcommands that have their own flags and help, under ids such as `schedule next`. */
 export const subcommands: CommandLoaders = Object.fromEntries(
-  Object.entries(scheduleCommands).map(([name, load]) => [`schedule ${name}`, load]),
+  Object.entries({ schedule: scheduleCommands, data: dataCommands }).flatMap(([id, loaders]) =>
+    Object.entries(loaders).map(([name, load]) => [`${id} ${name}`, load]),
+  ),
 );

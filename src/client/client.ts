@@ -15,6 +15,7 @@ import { backupRequests } from "./backup.ts";
 import { blobRequests, type BlobRequests } from "./blobs.ts";
 import { channelRequests, type ChannelRequests } from "./channels.ts";
 import { type ClientOptions, createTransport } from "./connect/transport.ts";
+import { type DataRequests, dataRequests } from "./data/requests.ts";
 import { followEvents } from "./events.ts";
 import {
   exportImportRequests,
@@ -76,6 +77,7 @@ export interface Client
   extends
     ReturnType<typeof backupRequests>,
     BlobRequests,
+    DataRequests,
     ResultRequests,
     StreamRequests,
     NodeRequests,
@@ -227,6 +229,7 @@ export function createClient(options: ClientOptions = {}): Client {
     ...scheduleRequests(http),
     ...typeRequests(http),
     ...uploadRequests(run),
+    ...dataRequests(http, run),
     ...longRequests(run, { longPoll }),
     longPoll,
     close,

@@ -1,5 +1,7 @@
 /** The package's entry point. Everything that it loads must also run on Node 20. */
 export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
+export type { DataFile } from "../core/data/manifest.ts";
+export type { DataSetView, DataVersionView } from "../core/data/view.ts";
 export type { EventView } from "../core/events/event.ts";
 export type { GpusView, GpuView } from "../core/gpu/view.ts";
 export type { LogLoss } from "../core/log/loss.ts";
@@ -17,6 +19,8 @@ export type { WorkerView } from "../core/worker.ts";
 export type { Notice, TransferProgress } from "./api/observer.ts";
 export { createClient, type Client } from "./client.ts";
 export type { ClientOptions } from "./connect/transport.ts";
+export type { GetDataOptions, SavedData } from "./data/get.ts";
+export type { PutDataOptions, StoredData } from "./data/put.ts";
 export type { Retried, RetryChanges, TaskChanges } from "./edit.ts";
 export type { Downloaded, DownloadOptions } from "./files/download.ts";
 export type { FollowOptions, Output } from "./follow/follow.ts";

@@ -1,6 +1,5 @@
-import { didYouMean } from "../../core/did-you-mean.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { Command } from "../command.ts";
+import { unknownSubcommand } from "../mistakes/commands.ts";
 import { scheduleCommands } from "../schedule/subcommands.ts";
 
 /** Runs only if no subcommand matches. Each of those is a file in `cli/schedule/`. */
@@ -18,15 +17,6 @@ export class Schedule extends Command {
   static override flags = {};
 
   run(): Promise<void> {
-    const names = Object.keys(scheduleCommands);
-    const [word] = this.argv;
-    const close = didYouMean(word ?? "", names);
-    const advice =
-      close === undefined ? `use one of ${names.join(", ")}.` : `did you mean ${close}?`;
-    const problem =
-      word === undefined || word.startsWith("-")
-        ? "`blanket schedule` needs a subcommand before any flags"
-        : `\`blanket schedule\` has no subcommand ${JSON.stringify(word.slice(0, 80))}`;
-    throw new BlanketError("COMMAND_INVALID", `${problem}; ${advice}`);
+    throw unknownSubcommand("schedule", Object.keys(scheduleCommands), this.argv[0]);
   }
 }

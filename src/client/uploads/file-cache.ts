@@ -23,14 +23,9 @@ export async function cached(
   read: () => Promise<string>,
   machine = thisMachine(),
 ): Promise<string> {
-  // oxlint-disable-next-line node/no-process-env -- Programs share the cache of the CLI.
-  const { XDG_CACHE_HOME, HOME } = process.env;
-  const cache = XDG_CACHE_HOME || (HOME ? `${HOME}/.cache` : "");
+  const directory = cacheDirectory("files");
   const sizeBytes = files.reduce((sum, { seen }) => sum + seen.size, 0);
-  // On Windows, a file's times need not reveal a write.
-  const hasCache = process.platform !== "win32" && cache.startsWith("/");
-  if (!hasCache || sizeBytes < bytesMin) return read();
-  const directory = join(cache, "blanket/files");
+  if (directory === undefined || sizeBytes < bytesMin) return read();
   const entry = join(directory, keyOf(question, files));
   const known = orUndefined(() => readlinkSync(entry));
   if (known !== undefined) return known;
@@ -38,6 +33,15 @@ export async function cached(
   const answer = await read();
   if (isSettled) orUndefined(() => remember(directory, entry, answer));
   return answer;
+}
+
+/** Undefined if the user has no cache, and on Windows, where times need not reveal a write. */
+export function cacheDirectory(name: string): string | undefined {
+  // oxlint-disable-next-line node/no-process-env -- Programs share the cache of the CLI.
+  const { XDG_CACHE_HOME, HOME } = process.env;
+  const cache = XDG_CACHE_HOME || (HOME ? `${HOME}/.cache` : "");
+  const hasCache = process.platform !== "win32" && cache.startsWith("/");
+  return hasCache ? join(cache, "blanket", name) : undefined;
 }
 
 function keyOf(question: string, files: readonly LocalFile[]): string {
@@ -53,7 +57,11 @@ function remember(directory: string, entry: string, answer: string): void {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   symlinkSync(answer, entry);
   // One entry in 256 cleans up.
-  for (const name of entry.endsWith("00") ? readdirSync(directory) : []) {
+  if (entry.endsWith("00")) removeOldEntries(directory);
+}
+
+export function removeOldEntries(directory: string): void {
+  for (const name of readdirSync(directory)) {
     const path = join(directory, name);
     if (Date.now() - lstatSync(path).mtimeMs > keptMs) rmSync(path);
   }

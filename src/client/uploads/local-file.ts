@@ -114,7 +114,7 @@ export function cannotUpload(path: string, why: string): BlanketError {
   return new BlanketError("UPLOAD_INVALID", message, { path });
 }
 
-function changed(path: string): BlanketError {
+export function changed(path: string): BlanketError {
   const message = `cannot upload ${shownName(path)} (it changed during the upload); try again when nothing writes to it.`;
   return new BlanketError("UPLOAD_INVALID", message, { path });
 }
