@@ -46,6 +46,7 @@ const Pools = lazyPage(
   /^pools/,
   async () => (await import("../pages/pools/pools-page.tsx")).PoolsPage,
 );
+const Data = lazyPage(/^data/, async () => (await import("../pages/data/data-page.tsx")).DataPage);
 const Types = lazyPage(
   /^types/,
   async () => (await import("../pages/types/types-page.tsx")).TypesPage,
@@ -67,6 +68,7 @@ export function Routes() {
     ["schedules/:name?/:tab?", isRestricted() ? Unavailable : Schedules],
     ["nodes/:name?", isRestricted() ? Unavailable : Nodes],
     ["pools/:name?", isRestricted() ? Unavailable : Pools],
+    ["data/:name?/:version?", isRestricted() ? Unavailable : Data],
     ["types/:name?/:tab?", isRestricted() ? TypesWithoutEditor : Types],
     ["manual/:page?", Manual],
   ];

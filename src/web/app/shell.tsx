@@ -23,6 +23,7 @@ const sections: readonly Section[] = [
   { path: "schedules", label: "Schedules", icon: "clock", isClusterWide: true },
   { path: "nodes", label: "Nodes", icon: "server", isClusterWide: true },
   { path: "pools", label: "Pools", icon: "layers", isClusterWide: true },
+  { path: "data", label: "Data", icon: "database", isClusterWide: true },
   { path: "types", label: "Types", icon: "file" },
   { path: "manual", label: "Manual", icon: "book" },
 ];

@@ -67,6 +67,7 @@ export function formType(view: TaskTypeView): FormType {
         resources: toResourcesView(declaredResources(file)),
         ...readGpuKeys(file),
         checkpointPaths: file["checkpoint_paths"],
+        data: file["data"],
         preemptible: file["preemptible"] === true,
       }),
     },

@@ -282,8 +282,7 @@ const table = {
     label: "Data sets",
     flag: "data",
     kind: "lines",
-    placeholder: "cats@3",
-    hint: "NAME[@VERSION][:PATH], one on each line. Without a version, the newest is used.",
+    hint: "Such as cats, cats@3 or cats:images, one on each line.",
   },
   oomPolicy: {
     label: "OOM policy",

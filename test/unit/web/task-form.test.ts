@@ -28,6 +28,7 @@ const samples = {
   timeout: "3630s",
   killGrace: "2m",
   checkpointPaths: "ckpt/\n*.pt",
+  data: "cats@3\nbert:model",
   retries: "2",
   notBefore: "2099-01-02T03:04:05",
   expires: "2099-02-03T04:05:06",

@@ -19,6 +19,7 @@ import { useQuery } from "../../api/use-query.ts";
 import { durationText } from "../../task-form/texts.ts";
 import { Badge } from "../../ui/badge.tsx";
 import { byCaller } from "../../ui/by-caller.ts";
+import { dataLinks } from "../../ui/data-links.tsx";
 import { Card, Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
@@ -230,6 +231,7 @@ function Template({ schedule }: { readonly schedule: ScheduleView }) {
           ["Command", script && <code class="schedules-lines">{script}</code>],
           ["Variables", lines(isCommand ? variables : environment)],
           ["Files", [...new Set(uploads.map(({ path }) => shownPath(type, path)))].join(", ")],
+          ["Data sets", dataLinks(task.data)],
           ["Tags", tags.join(", ")],
           ["Labels", lines(shownLabels(labels))],
           ["Directory", cwd],

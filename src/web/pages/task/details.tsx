@@ -15,6 +15,7 @@ import { link, withQuery } from "../../api/urls.ts";
 import { Badge } from "../../ui/badge.tsx";
 import { byCaller } from "../../ui/by-caller.ts";
 import { CopyButton } from "../../ui/copy.tsx";
+import { dataLinks } from "../../ui/data-links.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Facts } from "../../ui/page.tsx";
 import { now, RelativeTime } from "../../ui/time.tsx";
@@ -319,6 +320,7 @@ function Options({ task }: Props) {
           ["Wall time", wallTimeText(task, now.value)],
           ["Kill grace", killGraceText(task)],
           ["Checkpoint paths", codeOf(checkpointPathsText(task))],
+          ["Data sets", dataLinks(task.data)],
           ["Retries", task.retries],
           ["If lost", task.onLost],
           ["GPU choice", gpuChoiceText(task)],

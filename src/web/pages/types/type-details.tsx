@@ -13,6 +13,7 @@ import { onNodes, useQuery } from "../../api/use-query.ts";
 import { can, isRestricted } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { CopyButton } from "../../ui/copy.tsx";
+import { dataLinks } from "../../ui/data-links.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { ask, toast } from "../../ui/overlays.tsx";
 import { Card, Facts, Page } from "../../ui/page.tsx";
@@ -237,6 +238,7 @@ function About({ type }: TypeProps) {
     executor,
     kill_grace: grace,
     checkpoint_paths: saved,
+    data,
   } = documentOf(type);
   const isCluster = type.source === "cluster";
   return (
@@ -265,6 +267,7 @@ function About({ type }: TypeProps) {
           ["Timeout", typeof timeout === "number" && timeout > 0 ? `${timeout}s` : textOf(timeout)],
           ["Kill grace", typeof grace === "number" ? `${grace}s` : textOf(grace)],
           ["Checkpoint paths", textOf(saved)],
+          ["Data sets", dataLinks(data)],
           ["Runs in", "cwd" in type && textOf(type.cwd)],
           ["Driver", type.valid && declaredDriver(type)],
           ["Resources", resourcesText(declaredResources(type))],
