@@ -1,4 +1,4 @@
-"""Submitting and finding tasks."""
+"""Submitting and finding tasks, and keeping data sets."""
 
 from __future__ import annotations
 
@@ -8,12 +8,15 @@ import time
 import uuid
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
+from ._data_get import save_version
+from ._data_put import Source, put_files, put_results, route_of
 from ._declared import declared_paths
-from ._errors import BlanketError, Json, refusal
+from ._errors import BlanketError, Json, log, refusal
 from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask
 from ._options import TaskOptions, fields_of, with_caller, word_of
 from ._session import Session
@@ -22,6 +25,7 @@ from ._task import Task
 from ._type_file import explain_bare_name, is_path, read_keys, read_type_file
 from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, sources_of, uploads_of, warnings_of
 from ._versions import NOTHING_SENT, sent_of
+from ._windows import with_slashes
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -156,6 +160,61 @@ class Client(Session):
         """All tasks that match these filters of `GET /task/`, or the first `limit` of them."""
         for fields in self._list(ids, **filters):
             yield Task(self, fields)
+
+    def put_data(
+        self,
+        name: str,
+        path: LocalPath | None = None,
+        *,
+        from_task: Task | str | None = None,
+        shared: bool = False,
+        force: bool = False,
+    ) -> Json:
+        """Stores a file or a directory as the next version, and returns that version's fields.
+
+        With `from_task`, `path` is in the results of that task, and by default is all of them.
+        `force=True` accepts a task that did not succeed.
+        """
+        route = route_of(name)
+        if from_task is not None:
+            # A name could come to mean a newer task while the files are copied.
+            id = from_task.id if isinstance(from_task, Task) else self.task(from_task).id
+            body = {"task": id, "path": with_slashes(path or ""), "shared": shared, "force": force}
+            done = put_results(self._cluster, route, body)
+        elif path is None:
+            raise ValueError("put_data needs a path, or from_task=")
+        else:
+            source = Source(os.fspath(path))
+            if source.left_out:
+                names = ", ".join(sorted(source.left_out)[:5])
+                log.warning("not sending %s, because such files often hold keys", names)
+            done = put_files(self._cluster, route, source.entries, shared)
+        for warning in done["warnings"]:
+            log.warning("%s", warning)
+        version: Json = done["version"]
+        return version | {"created": done["created"]}
+
+    def get_data(
+        self, reference: str, directory: LocalPath | None = None, *, force: bool = False
+    ) -> Path:
+        """Saves a version in the directory, which by default has the data set's name.
+
+        Equal files stay as they are. `force=True` replaces those that differ.
+        """
+        version = self.request("GET", route_of(reference))["versions"][0]
+        place = Path(version["name"] if directory is None else directory)
+        save_version(self._cluster, version, place, force)
+        return place
+
+    def data_sets(self) -> list[Json]:
+        """The data sets that you may read, each with its newest version."""
+        found: list[Json] = self.request("GET", "/data/")
+        return found
+
+    def remove_data(self, reference: str) -> list[int]:
+        """Removes one version, or all versions of a name. Returns their numbers."""
+        removed: list[int] = self.request("DELETE", route_of(reference))["removed"]
+        return removed
 
     def _submit(self, submissions: Sequence[Submission]) -> list[Json | BlanketError]:
         return self._post([self._fitted(one) for one in submissions])

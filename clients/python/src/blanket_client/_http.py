@@ -72,6 +72,12 @@ class Response:
         except (OSError, HTTPException) as error:
             raise unreachable(self._node, error) from None
 
+    def readline(self) -> bytes:
+        try:
+            return self._raw.readline(CHUNK_BYTES)
+        except (OSError, HTTPException) as error:
+            raise unreachable(self._node, error) from None
+
     def json(self) -> Any:
         try:
             return json.loads(self.read())
