@@ -53,6 +53,8 @@ export interface ResultEntry extends DataFile {
 
 export interface ListedResults {
   readonly files: readonly ResultEntry[];
+  /** The paths of the `.env` files, which are taken only if they are named. */
+  readonly leftOut: readonly string[];
   read(file: ResultEntry, offset: number): AsyncIterable<Uint8Array>;
 }
 

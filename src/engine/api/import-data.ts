@@ -13,6 +13,7 @@ import { type NodeId, shortIdDigits } from "../../core/ids.ts";
 import { holderOf, holdersOf, newestAttemptOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { whyDeleted } from "../../core/task/deletions.ts";
+import { finalOutcome } from "../../core/task/late-outcome.ts";
 import type { ImportRequest } from "../../ports/control/data-sets.ts";
 import { assertReady } from "../base/session.ts";
 import type { ImportHere } from "../data-sets/import.ts";
@@ -43,11 +44,13 @@ export async function importData(
   assertClusterSupports(deps, { requires: ["data-set", "data-version"] }, `the data set ${name}`);
   assertMayWrite(actor, name, named.get("data-set", name));
   const path = resultPath(given);
-  const record = await lookup.record(await lookup.id(task, viewpointOf(actor)));
+  const record = await lookup.dependency(task, viewpointOf(actor));
   const { id } = record;
   const { spec } = record.decided;
   assertImportable({ id, spec, state: presenter.stateOf(record) }, force);
-  const { node, attempt } = await locate(deps, record);
+  const { node, attempt } = await locate(deps, record).catch((error: unknown) => {
+    throw withOutputsHint(record, error);
+  });
   const { owner, scope, own, account } = actor;
   const order: ImportOrder = {
     actor: { owner, ...(scope && { scope }), ...(own && { own }), ...(account && { account }) },
@@ -73,14 +76,18 @@ async function locate(
   const original = holderOf(record);
   const holders = holdersOf(record, attempt);
   if (original === undefined || holders.length === 0) {
-    const short = id.slice(0, shortIdDigits);
     const why = whyDeleted(record, "files", deps.members.nameOf) ?? "it has no directory";
-    const advice = record.decided.spec.outputs
-      ? ` Run \`blanket get ${short} DIR --outputs\`, and then \`blanket data put NAME DIR\`.`
-      : "";
-    throw new BlanketError("FILE_UNKNOWN", `${short} has no results: ${why}.${advice}`, { id });
+    const message = `${id.slice(0, shortIdDigits)} has no results: ${why}.`;
+    throw new BlanketError("FILE_UNKNOWN", message, { id });
   }
   if (holders.includes(original) && deps.members.isAlive(original))
     return { node: original, attempt };
   return { node: await findHolder(deps, record, attempt, original), attempt };
+}
+
+/** Stored outputs are a tar file, which only `get` unpacks. */
+function withOutputsHint(record: TaskRecord, error: unknown): unknown {
+  if (!(error instanceof BlanketError) || finalOutcome(record)?.outputs === undefined) return error;
+  const hint = `To use its declared outputs, run \`blanket get ${record.id.slice(0, shortIdDigits)} DIR --outputs\`, and then \`blanket data put NAME DIR\`.`;
+  return new BlanketError(error.code, `${error.message} ${hint}`, error.details, error);
 }

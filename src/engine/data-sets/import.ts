@@ -3,7 +3,7 @@
 
 import { encodeFrames, type Frame } from "../../core/data/frames.ts";
 import type { ImportOrder, ImportState } from "../../core/data/import.ts";
-import { manifestHeader, manifestLine } from "../../core/data/manifest.ts";
+import { isDirectory, manifestHeader, manifestLine } from "../../core/data/manifest.ts";
 import { eachWanted, type Wanted } from "../../core/data/wanted.ts";
 import { assert, BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
@@ -67,6 +67,8 @@ export function createImports(deps: PutDeps): ImportHere {
     // What the state says is wanted may be outdated as soon as a running copy ends.
     const wasSending = job.sending !== undefined;
     const state = await puts.putData(actor, source.request);
+    if (state.state === "done")
+      return { ...state, warnings: [...state.warnings, ...warningsOn(source.leftOut)] };
     if (state.state !== "sending") return state;
     if (!wasSending && job.sending === undefined) {
       const frames = encodeFrames(framesOf(source, state.wanted, job.assertWanted));
@@ -97,6 +99,12 @@ export function createImports(deps: PutDeps): ImportHere {
   };
 }
 
+function warningsOn([first, ...others]: readonly string[]): readonly string[] {
+  if (first === undefined) return [];
+  const more = others.length > 0 ? ` and ${others.length} more` : "";
+  return [`left out ${shownName(first)}${more}, because such files often hold keys`];
+}
+
 /** Hashes the files, and stores their manifest as a blob. */
 async function list(
   { ports, options }: PutDeps,
@@ -110,7 +118,7 @@ async function list(
     const message = `${options.name} no longer has the directory of ${short}; if the task declares outputs, \`blanket get ${short} --outputs\` downloads them.`;
     throw new BlanketError("FILE_UNKNOWN", message, { id });
   }
-  if (listed.files.length === 0) {
+  if (listed.files.every(isDirectory)) {
     const message = `${short} has left no files in ${shownName(path) || "its directory"}; see \`blanket show ${short}\`.`;
     throw new BlanketError("FILE_UNKNOWN", message, { id, path: shownName(path) });
   }

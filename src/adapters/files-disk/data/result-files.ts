@@ -15,6 +15,7 @@ import { assertFileCount } from "../../../core/data/manifest.ts";
 import { BlanketError, errnoOf } from "../../../core/errors.ts";
 import { isWithin, shownName } from "../../../core/file-name.ts";
 import { limits } from "../../../core/limits.ts";
+import { privateKind } from "../../../core/output/private-files.ts";
 import type { ListedResults, ResultEntry, ResultQuery } from "../../../ports/data-store.ts";
 import { diskFault, ifAccessible, ifExists, isAbsence } from "../fault.ts";
 import { withoutLinks } from "../item-files.ts";
@@ -23,11 +24,13 @@ import { openVisited } from "../open-result.ts";
 import { linkTarget, lstatBelow } from "../owner-access.ts";
 import { createTaskTree, type TaskTree } from "../task-tree.ts";
 
+type Place = Pick<ResultEntry, "path" | "source">;
 type Unhashed = Pick<ResultEntry, "path" | "source" | "isExecutable">;
 
 interface Walk extends ResultQuery {
   readonly tree: TaskTree;
   readonly entries: Unhashed[];
+  readonly leftOut: string[];
   /** The path that was asked for, and the destinations of the links. */
   readonly starts: Set<string>;
 }
@@ -39,7 +42,7 @@ export async function listResults(query: ResultQuery): Promise<ListedResults | u
   if (!(await ifAccessible(directory, lstatBelow(directory, directory)))?.isDirectory())
     return undefined;
   const tree = createTaskTree(directory, limits.dataFilesMax);
-  const walk: Walk = { ...query, tree, entries: [], starts: new Set() };
+  const walk: Walk = { ...query, tree, entries: [], leftOut: [], starts: new Set() };
   const start = await resolved(walk, path);
   const found = await reading(walk, start, tree.lstat(start));
   await visit(walk, { path: found.isDirectory() ? "" : posix.basename(path), source: start }, []);
@@ -50,7 +53,11 @@ export async function listResults(query: ResultQuery): Promise<ListedResults | u
     await pace();
     files.push({ ...entry, ...(await hashed(walk, entry)) });
   }
-  return { files, read: ({ source }, offset) => contentOf(tree, source, offset) };
+  return {
+    files,
+    leftOut: walk.leftOut,
+    read: ({ source }, offset) => contentOf(tree, source, offset),
+  };
 }
 
 /** The same place, by a path that has no links. */
@@ -73,11 +80,7 @@ async function whyUnresolved({ tree }: Walk, path: string): Promise<BlanketError
 }
 
 /** `above` has the directories that the walk is in. */
-async function visit(
-  walk: Walk,
-  { path, source }: Pick<ResultEntry, "path" | "source">,
-  above: readonly string[],
-): Promise<void> {
+async function visit(walk: Walk, { path, source }: Place, above: readonly string[]): Promise<void> {
   const { tree } = walk;
   walk.assertWanted();
   const found = await reading(walk, source, tree.lstat(source));
@@ -87,18 +90,26 @@ async function visit(
     if (above.includes(real)) throw refused(source, "is a link to a directory that contains it");
     return visit(walk, { path, source: real }, above);
   }
-  if (found.isFile()) return add(walk, { path, source }, found);
+  if (found.isFile()) return visitFile(walk, { path, source }, found, above.length === 0);
   if (!found.isDirectory()) throw refused(source, "is a pipe, a socket or a device");
-  const names = await reading(walk, source, tree.names(source));
-  if (names.length === 0 && path !== "" && !walk.dataPaths.includes(source))
-    add(walk, { path: `${path}/`, source }, found);
-  for (const name of names) {
+  const countBefore = walk.entries.length;
+  for (const name of await reading(walk, source, tree.names(source))) {
     const inner = { path: posix.join(path, name), source: posix.join(source, name) };
     if (!isBlanketFile(inner.source)) await visit(walk, inner, [...above, source]);
   }
+  if (walk.entries.length > countBefore || path === "") return;
+  // Blanket has made the directories that lead to a data set.
+  if (!walk.dataPaths.some((each) => isWithin(each, source)))
+    add(walk, { path: `${path}/`, source }, found);
 }
 
-function add({ entries }: Walk, entry: Pick<ResultEntry, "path" | "source">, found: Stats): void {
+function visitFile(walk: Walk, entry: Place, found: Stats, isNamed: boolean): void {
+  const kind = privateKind(posix.basename(entry.path), false, () => isNamed);
+  if (kind === "dotenv") walk.leftOut.push(entry.path);
+  else add(walk, entry, found);
+}
+
+function add({ entries }: Walk, entry: Place, found: Stats): void {
   entries.push({ ...entry, isExecutable: found.isFile() && accessOf(found.mode).isExecutable });
   assertFileCount(entries.length);
 }

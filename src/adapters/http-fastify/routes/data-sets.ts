@@ -9,6 +9,7 @@ import { parseRanges } from "../../../core/data/wanted.ts";
 import { encodedName } from "../../../core/file-name.ts";
 import { limits } from "../../../core/limits.ts";
 import { parseDataReference } from "../../../core/spec/data-use.ts";
+import { findDependency } from "../../../core/spec/dependency.ts";
 import type { DataSetControl, PutRequest } from "../../../ports/control/data-sets.ts";
 import type { PeopleControl } from "../../../ports/control/people.ts";
 import type { UploadControl } from "../../../ports/control/submit.ts";
@@ -30,7 +31,7 @@ export async function serveDataSets(app: FastifyInstance, deps: Deps): Promise<v
   serve(app, routes.importData, async ({ actor, params, body }) => {
     const name = nameOf(params.name);
     const task = control.checksAccount(actor)
-      ? await control.admitToTask(actor, body.task, "restricted")
+      ? await findDependency(body.task, (task) => control.admitToTask(actor, task, "restricted"))
       : body.task;
     return control.importData(actor, { ...body, name, task });
   });

@@ -43,6 +43,13 @@ test("lists files and empty directories, without Blanket's files and links to da
   expect(await text(read(files[0], 2))).toBe("ogs\n");
 });
 
+test("takes a .env file only if it is named", async () => {
+  const { list, paths } = await resultsOf("mkdir app; touch app/.env model");
+  expect(await paths()).toEqual(["app/", "model"]);
+  expect((await list()).leftOut).toEqual(["app/.env"]);
+  expect(await paths("app/.env")).toEqual([".env"]);
+});
+
 test("follows the links that stay inside", async () => {
   const { paths } = await resultsOf(`
     mkdir -p steps/9 out; echo w > steps/9/weights; ln -s steps/9 latest
