@@ -32,6 +32,12 @@ export function memoryMb(pid: number) {
   };
 }
 
+/** The largest RSS that a process has had so far, in MB of 2^20 bytes. */
+export function peakRssMb(pid: number): number {
+  const status = readFileSync(`/proc/${pid}/status`, "utf8");
+  return Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1]) / 1024;
+}
+
 /** The bytes that a process has caused to be written to disks so far. */
 export function writtenBytes(pid: number): number {
   return Number(/^write_bytes: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]);

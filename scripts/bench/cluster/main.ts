@@ -2,6 +2,7 @@ import { runBench } from "../run-bench.ts";
 import { badNode } from "./bad-node.ts";
 import { five, serf, ten } from "./crowd.ts";
 import { cutCable } from "./cut-cable.ts";
+import { dataSets } from "./data/data-sets.ts";
 import { crossings, data, loopbackData, smallFileData } from "./data/data.ts";
 import { evacuation } from "./evacuation.ts";
 import { machines } from "./machines.ts";
@@ -33,6 +34,7 @@ await runBench([
   loopbackData,
   smallFileData,
   crossings,
+  dataSets,
   streams,
   serf,
   ten,
