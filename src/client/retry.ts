@@ -44,7 +44,7 @@ const isCutShort = (error: unknown): boolean => !(error instanceof BlanketError)
 function mayContinue(error: unknown, earlier: readonly unknown[]): boolean {
   if (isCutShort(error)) return earlier.filter(isCutShort).length < breaksMax;
   // A full or failing disk would only be sent the same bytes again.
-  if (hasCode(error, "STORE_UNAVAILABLE")) return false;
+  if (hasCode(error, "STORE_UNAVAILABLE")) return error.details["reason"] === "STARTING";
   // The node ends a request after 15 minutes.
   return hasCode(error, "BODY_MALFORMED") || isOutage(error);
 }

@@ -162,6 +162,7 @@ export function storeUnavailable(
   return new BlanketError(
     "STORE_UNAVAILABLE",
     `${name} cannot write to its store: ${storeProblem?.replace(/\.$/, "") ?? "the node is starting"}. Running tasks continue; try again later.`,
+    storeProblem === undefined ? { reason: "STARTING" } : {},
   );
 }
 
