@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,6 +10,7 @@ import type { TaskView } from "../../src/core/task/task-view.ts";
 import { backsOff } from "./back-off.ts";
 import { eventually } from "./eventually.ts";
 import { isAlive, processesWith } from "./keeper.ts";
+import { removeDirectory } from "./temp-directory.ts";
 
 const launcher = fileURLToPath(new URL("../../bin/blanket", import.meta.url));
 
@@ -176,7 +177,7 @@ export async function removeAll(dataDirectory: string): Promise<void> {
     for (const pid of left) endProcess(pid);
     return left.length === 0;
   });
-  rmSync(dataDirectory, { recursive: true, force: true, maxRetries: 5 });
+  await removeDirectory(dataDirectory);
 }
 
 /** Ends the keeper of a data directory as a crash would, and waits until it is gone. */
