@@ -30,7 +30,7 @@ const doctorFlags = {
 export class Doctor extends Command {
   static override summary = "Check a node for problems.";
   static override description = [
-    "Checks the Node.js version, the builds of all nodes, the keeper, GPUs, disk space, the open file limit, ports, local access, the isolation of people, clocks, task types, hooks, pools, schedules, notification channels, replication and stranded tasks. Each result is ok, note or bad. Exits with code 1 if any result is bad. Otherwise, the last line names the notes that need attention, such as a failing schedule or a disk that is filling up.",
+    "Checks the Node.js version, the builds of all nodes, the keeper, GPUs, disk space, the open file limit, ports, local access, the isolation of people, clocks, task types, hooks, pools, schedules, the copies of data sets, notification channels, replication and stranded tasks. Each result is ok, note or bad. Exits with code 1 if any result is bad. Otherwise, the last line names the notes that need attention, such as a failing schedule or a disk that is filling up.",
     "If this machine's node is down, it shows any error in the node's configuration.",
     "With --driver, it instead runs one small task with that driver, and checks its start, the shared directory, locks, the environment, the status command and cancel. It waits while the job is queued.",
     "    bad   clocks   badger's clock is 4s behind rabbit's; sync both clocks with NTP\n    note  types    render cannot run here: the node lacks gpu",

@@ -23,6 +23,7 @@ export const checks = [
   "tasks",
   "pools",
   "schedules",
+  "data",
   "plugins",
   "allocations",
   "notify",

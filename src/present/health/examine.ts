@@ -1,3 +1,4 @@
+import type { DataSetView } from "../../core/data/view.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { GpusView } from "../../core/gpu/view.ts";
@@ -27,6 +28,7 @@ import {
   typeFindings,
   voteFindings,
 } from "./cluster.ts";
+import { dataSetFindings } from "./data-sets.ts";
 import { driverFindings, mayHoldTasks, personImageFindings } from "./drivers.ts";
 import { findingOn } from "./finding.ts";
 import { gpuFindings } from "./gpus.ts";
@@ -45,6 +47,7 @@ export interface Facts extends OwnFacts {
   readonly schedules?: readonly ScheduleView[] | undefined;
   readonly channels?: readonly ChannelView[] | undefined;
   readonly pools?: readonly PoolView[] | undefined;
+  readonly dataSets?: readonly DataSetView[] | undefined;
   readonly gpus?: GpusView | undefined;
   readonly hooks?: readonly HookView[] | undefined;
   readonly risks?: readonly IsolationRisk[] | undefined;
@@ -94,6 +97,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...approvalFindings(facts.runs ?? []),
     ...pools.flatMap((pool) => poolFindings(pool, isStranded)),
     ...scheduleFindings(schedules),
+    ...dataSetFindings(facts.dataSets),
     ...channels.flatMap(channelFindings),
     ...channels.flatMap((channel) => ownerMailFindings(channel, status.isolation !== undefined)),
     ...(quorums ? voteFindings(quorums, nodes) : []),
@@ -160,6 +164,7 @@ interface Source {
   readonly schedules: Read<"schedules">;
   readonly channels: Read<"channels">;
   readonly pools: Read<"pools">;
+  readonly dataSets: Read<"dataSets">;
   readonly gpus: Read<"gpus">;
   readonly hooks: Read<"hooks">;
   readonly isolationRisks: Read<"risks">;
@@ -185,6 +190,7 @@ export async function readFacts(source: Source): Promise<Facts> {
       ifAvailable(source.hooks),
       ifAvailable(source.gpus),
     ]);
+  const dataSets = await ifAvailable(source.dataSets);
   const workflows = types.flatMap((type) => (stepNamesOf(type).length > 0 ? type.name : []));
   const filter = { types: workflows, states: unfinishedStates };
   const runs = workflows.length === 0 ? [] : await ifAvailable(() => source.tasks(filter));
@@ -196,7 +202,7 @@ export async function readFacts(source: Source): Promise<Facts> {
       undefinedIf("SCOPE_EXCEEDED", "CALLER_FOREIGN"),
     ));
   const facts = { version, status, config, nodes, types, quorums, schedules, channels, pools };
-  return { url: source.url, ...facts, hooks, gpus, runs, unstarted, risks };
+  return { url: source.url, ...facts, hooks, gpus, dataSets, runs, unstarted, risks };
 }
 
 /** The node may be too old for a request, or still loading its store, which its status says. */

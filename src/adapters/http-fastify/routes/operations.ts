@@ -40,6 +40,7 @@ export function serveOperations(
       ...visible,
       taskTypes,
       tasks,
+      dataSets: () => control.dataSets(request.actor),
       isolationRisks: () => undefined,
     });
     return { node: facts.status.node, findings: examine(facts, clock.now()) };
