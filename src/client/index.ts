@@ -20,6 +20,7 @@ export type { Notice, TransferProgress } from "./api/observer.ts";
 export { createClient, type Client } from "./client.ts";
 export type { ClientOptions } from "./connect/transport.ts";
 export type { GetDataOptions, SavedData } from "./data/get.ts";
+export type { ImportDataOptions } from "./data/import.ts";
 export type { PutDataOptions, StoredData } from "./data/put.ts";
 export type { Retried, RetryChanges, TaskChanges } from "./edit.ts";
 export type { Downloaded, DownloadOptions } from "./files/download.ts";

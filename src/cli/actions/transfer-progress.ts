@@ -48,6 +48,8 @@ export function createObserver(name = "", progress = createProgress()): Terminal
   const meters = new Map<string, (bytes: number) => void>();
   function onProgress({ phase, done, total, node }: TransferProgress): void {
     if (phase === "members") return progress.tell(`${name}: saved ${counted(done, "member")}`);
+    if (phase === "listing") return progress.tell(`listing ${counted(done, "file")}`);
+    if (phase === "waiting") return progress.tell("waiting for the node to store the files");
     const verb = node === undefined ? phase : `${phase} to ${harmless(node)}`;
     const what = phase !== "downloading" ? verb : total === undefined ? `${name}:` : "";
     const key = `${what} ${total}`;

@@ -63,6 +63,7 @@ const kinds = [
   "schedules",
   "hooks",
   "pools",
+  "data",
   "workers",
   "nodes",
   "gpus",
@@ -76,7 +77,7 @@ export class Ls extends Command {
   static override description = [
     "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls hooks` shows the webhooks, their recent deliveries and why any started no task. `ls pools` shows each cluster-wide limit, its holders and how many tasks wait. `ls workers` shows the workers on all nodes and their current tasks. `ls owners` shows what each person has running and waiting, and the CPU and GPU hours of the tasks that are kept. With --since, --until or --daily, it shows the hours of whole days in UTC, including deleted tasks.",
     "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its free disk space. `-o wide` and piped output add the state of replication. See docs/clusters.md#node-status for all columns. `ls gpus` shows each card's memory and load, and the tasks and other programs that use it.",
-    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping), gpus (free, reserved, outside, busy, broken) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but hooks, pools, gpus and owners, --mine and --owner also to schedules and owners, --since and --until also to owners, and the other filters only to tasks.",
+    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping), gpus (free, reserved, outside, busy, broken) and nodes (alive, suspect, dead, left). --limit applies to every list, --requiredTags and --maxTags to all but hooks, pools, data, gpus and owners, --mine and --owner also to schedules and owners, --since and --until also to owners, and the other filters only to tasks.",
   ].join("\n\n");
   static override examples = [
     "blanket ls tasks -s WAITING",
@@ -88,7 +89,7 @@ export class Ls extends Command {
     kind: wordArgument({
       required: true,
       description:
-        "tasks, types (or tasktypes), schedules, hooks, pools, workers, nodes, gpus, allocations or owners.",
+        "tasks, types (or tasktypes), schedules, hooks, pools, data, workers, nodes, gpus, allocations or owners.",
     }),
   };
   static override flags = oclifFlags(lsFlags);
@@ -119,7 +120,7 @@ async function printList(kind: Kind, list: List, form: OutputForm | undefined): 
   if (form === "json") await print(asJson(list.rows));
   else if (form === "name") await print(list.names.map((name) => `${name}\n`).join(""));
   else if (list.names.length === 0) {
-    await print(`no ${kind}\n`);
+    await print(`no ${kind === "data" ? "data sets" : kind}\n`);
     // Another period may have some.
     if (kind === "owners") for (const note of list.notes ?? []) say(note);
   } else {
@@ -157,7 +158,7 @@ function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilt
 function readKindFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
   if (kind === "tasks") return readFilter(flags);
   const known = statesOf[kind];
-  const tags = ["hooks", "pools", "gpus", "owners"].includes(kind)
+  const tags = ["hooks", "pools", "data", "gpus", "owners"].includes(kind)
     ? []
     : ["requiredTags", "maxTags"];
   const owners = ["schedules", "owners"].includes(kind) ? ["mine", "owner"] : [];
@@ -208,6 +209,7 @@ const lists: Readonly<Record<Kind, (client: Client, filter: ListFilter) => Promi
   schedules: listSchedules,
   hooks: listHooks,
   pools: listPools,
+  data: listDataSets,
   workers: listWorkers,
   nodes: listNodes,
   gpus: listGpus,
@@ -274,6 +276,12 @@ async function listPools(client: Client, filter: Filter): Promise<List> {
   const { renderPools } = await import("../pools/render.ts");
   const pools = await client.pools();
   return listOf(pools, filter, ({ name }) => name, renderPools);
+}
+
+async function listDataSets(client: Client, filter: Filter): Promise<List> {
+  const { problemNotes, renderDataSets } = await import("../data/render.ts");
+  const sets = await client.dataSets();
+  return { ...listOf(sets, filter, ({ name }) => name, renderDataSets), notes: problemNotes(sets) };
 }
 
 async function listWorkers(client: Client, filter: ListFilter): Promise<List> {
@@ -352,7 +360,7 @@ function readKind(text: string): Kind {
   const close = didYouMean(wanted, kinds);
   const advice =
     close === undefined
-      ? "use tasks, types, schedules, hooks, pools, workers, nodes, gpus, allocations or owners."
+      ? "use tasks, types, schedules, hooks, pools, data, workers, nodes, gpus, allocations or owners."
       : `did you mean ${close}?`;
   throw usage(`\`blanket ls\` cannot list ${text}; ${advice}`);
 }

@@ -213,6 +213,11 @@ function splitKind(words: readonly string[]): {
 } {
   const [first, ...rest] = words;
   if (first === "cluster" && rest.join() === "accounts") return { kind: first, words: rest };
+  if (first === "data" && rest.length > 0) {
+    const message =
+      "to remove a data set, use `blanket data rm NAME`; for a task named data, `blanket rm task data`.";
+    throw new BlanketError("COMMAND_INVALID", message);
+  }
   const isKind =
     first === "task" ||
     first === "schedule" ||

@@ -3,6 +3,7 @@ import type { Settings } from "../../client/connect/settings.ts";
 import { createTransport } from "../../client/connect/transport.ts";
 import { taskListPath } from "../../client/task-query.ts";
 import { configuredUrl } from "../../config/configured-url.ts";
+import type { DataSetView } from "../../core/data/view.ts";
 import { orUndefined } from "../../core/errors.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { PoolView } from "../../core/pool/view.ts";
@@ -103,6 +104,10 @@ async function ask(get: GetJson, asked: Asked, typed: string): Promise<readonly 
     case "pools": {
       const pools = (await get("/pool/")) as readonly PoolView[];
       return pools.map(({ name, types }) => ({ word: name, text: types.join(", ") }));
+    }
+    case "data": {
+      const sets = (await get("/data/")) as readonly DataSetView[];
+      return sets.map(({ name, owner }) => ({ word: name, text: owner }));
     }
     case "nodes": {
       const nodes = (await get("/node/")) as readonly NodeView[];

@@ -27,7 +27,17 @@ export type Asked =
       /** Whether a schedule's name is accepted too. */
       readonly hasSchedules?: true;
     }
-  | { readonly kind: "types" | "schedules" | "pools" | "nodes" | "workers" | "contexts" | "files" };
+  | {
+      readonly kind:
+        | "types"
+        | "schedules"
+        | "pools"
+        | "data"
+        | "nodes"
+        | "workers"
+        | "contexts"
+        | "files";
+    };
 
 const known: Readonly<Record<string, readonly string[]>> = {
   STATE: taskStates,
@@ -40,6 +50,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
     "schedules",
     "hooks",
     "pools",
+    "data",
     "workers",
     "nodes",
     "allocations",
@@ -66,6 +77,7 @@ const asked: Readonly<Record<string, Exclude<Asked["kind"], "tasks">>> = {
   SCHEDULE: "schedules",
   CONTEXT: "contexts",
   POOL: "pools",
+  "NAME[@VERSION][:PATH]": "data",
   NODE: "nodes",
   NODES: "nodes",
   WORKER: "workers",
@@ -74,6 +86,8 @@ const asked: Readonly<Record<string, Exclude<Asked["kind"], "tasks">>> = {
   COMMAND: "files",
   "PATH[:DEST]": "files",
 };
+
+const askedByData: typeof asked = { NAME: "data", PATH: "files" };
 
 /** Limits id completion to the states that each command accepts. */
 const statesOf: Readonly<Record<string, readonly TaskState[]>> = {
@@ -89,9 +103,10 @@ export function valuesOf(command: string, label: string): Values {
   if (label === "ID" && ["show", "logs", "get", "why"].includes(command)) {
     return { asked: { kind: "tasks", states: undefined, hasSchedules: true } };
   }
-  if (label === "IDS") return { asked: { kind: "tasks", states: undefined } };
+  if (label === "IDS" || label === "TASK[:PATH]")
+    return { asked: { kind: "tasks", states: undefined } };
   if (label === "ID") return { asked: { kind: "tasks", states: statesOf[command] } };
-  const kind = asked[label];
+  const kind = (command.startsWith("data ") ? askedByData[label] : undefined) ?? asked[label];
   if (kind !== undefined) return { asked: { kind } };
   // Placeholders are uppercase, so a lowercase label such as stdout|stderr|both lists choices.
   const words = known[label] ?? (/^[a-z|]+$/.test(label) ? label.split("|") : []);

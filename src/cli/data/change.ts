@@ -19,7 +19,7 @@ export class DataRm extends Command {
   static override usage = "data rm NAME[@VERSION]…";
   static override examples = ["blanket data rm cats@1 cats@2", "blanket data rm cats -y"];
   static override args = {
-    data: wordArgument({ required: true, multiple: true, description: "NAME or NAME@VERSION." }),
+    name: wordArgument({ required: true, multiple: true, description: "NAME or NAME@VERSION." }),
   };
   static override flags = oclifFlags({
     yes: { kind: "switch", char: "y", summary: "Skip the confirmation prompt." },
@@ -29,7 +29,7 @@ export class DataRm extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(DataRm);
-    const references = [...new Set(args.data)];
+    const references = [...new Set(args.name)];
     const wholes = references.filter((text) => parseDataReference(text).version === undefined);
     const client = connect(flags);
     if (!flags.yes) await confirmRemoval(client, wholes);
@@ -60,7 +60,7 @@ export class DataShare extends Command {
   static override usage = "data share NAME";
   static override examples = ["blanket data share cats", "blanket data share cats --off"];
   static override args = {
-    data: wordArgument({ required: true, description: "The name of the data set." }),
+    name: wordArgument({ required: true, description: "The name of the data set." }),
   };
   static override flags = oclifFlags({
     off: { kind: "switch", summary: "Make it private again." },
@@ -70,7 +70,7 @@ export class DataShare extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(DataShare);
-    const set = await connect(flags).shareData(args.data, !flags.off);
+    const set = await connect(flags).shareData(args.name, !flags.off);
     if (flags.json) return print(asJson(set));
     const closed =
       set.account === undefined

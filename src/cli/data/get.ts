@@ -18,7 +18,7 @@ export class DataGet extends Command {
   static override usage = "data get NAME[@VERSION] [DIR]";
   static override examples = ["blanket data get cats", "blanket data get bert@3 ./model"];
   static override args = {
-    data: wordArgument({ required: true, description: "NAME for the newest, or NAME@VERSION." }),
+    name: wordArgument({ required: true, description: "NAME for the newest, or NAME@VERSION." }),
     dir: wordArgument({ description: "Where to save the files. The default is ./NAME." }),
   };
   static override flags = oclifFlags({
@@ -30,10 +30,10 @@ export class DataGet extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(DataGet);
     const { force } = flags;
-    const directory = args.dir ?? parseDataReference(args.data).name;
+    const directory = args.dir ?? parseDataReference(args.name).name;
     const client = connect(flags);
     const saved = await transfer((observer) =>
-      client.getData(args.data, directory, { ...observer, force }),
+      client.getData(args.name, directory, { ...observer, force }),
     );
     if (saved) await print(flags.json ? asJson(saved) : `${harmless(savedText(saved))}\n`);
   }

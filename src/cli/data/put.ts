@@ -7,6 +7,7 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { refuseFlags, usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { print, say, sayWarnings } from "../terminal/terminal.ts";
 import { contentText, transfer } from "./report.ts";
@@ -16,17 +17,21 @@ export class DataPut extends Command {
   static override description = [
     "Prints NAME@VERSION once two nodes keep the version. Only the files that the data set lacks are sent, and content that equals the newest version makes no new one. After an interruption, run the command again to continue.",
     "It follows all links, and sends everything except .env files, whatever Git ignores. A file that changes meanwhile is an error.",
+    "With --from, the cluster takes the files from the results of a task, and none passes through this machine. If the task's name or key has a colon, give PATH as the argument, or . for all results.",
   ].join("\n\n");
-  static override usage = "data put NAME PATH";
+  static override usage = "data put NAME PATH|--from TASK[:PATH]";
   static override examples = [
     "blanket data put cats ./images",
     "blanket data put labels labels.csv --shared",
+    "blanket data put bert --from ft:model",
   ];
   static override args = {
-    data: wordArgument({ required: true, description: "The name of the data set." }),
-    path: wordArgument({ required: true, description: "A file or a directory." }),
+    name: wordArgument({ required: true, description: "The name of the data set." }),
+    path: wordArgument({ description: "A file or a directory: here, or with --from in the task." }),
   };
   static override flags = oclifFlags({
+    from: { kind: "text", value: "TASK[:PATH]", summary: "Take the results of this task." },
+    force: { kind: "switch", summary: "With --from, accept a task that did not succeed." },
     shared: { kind: "switch", summary: "With accounts, let everybody read the data set." },
     ...connectionFlags,
     ...jsonFlag,
@@ -34,10 +39,14 @@ export class DataPut extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(DataPut);
-    const { shared } = flags;
+    const { from, shared, force } = flags;
+    if (from === undefined) refuseFlags(flags, ["force"], "needs --from TASK");
+    const { task, path } = readOrigin(from, args.path);
     const client = connect(flags);
     const stored = await transfer((observer) =>
-      client.putData(args.data, args.path, { ...observer, shared }),
+      task === undefined
+        ? client.putData(args.name, path, { ...observer, shared })
+        : client.importData(args.name, task, { ...observer, path, shared, force }),
     );
     if (stored === undefined) return;
     sayWarnings(stored.warnings);
@@ -45,6 +54,20 @@ export class DataPut extends Command {
     say(harmless(storedText(stored)));
     await print(`${referenceText(stored)}\n`);
   }
+}
+
+/** The colon of `name:` or `key:` belongs to the task, and the next one starts the path. */
+function readOrigin(
+  from: string | undefined,
+  path: string | undefined,
+): { readonly task?: string; readonly path: string } {
+  if (from === undefined) {
+    if (path !== undefined) return { path };
+    throw usage("missing the files: use `blanket data put NAME PATH`, or --from TASK[:PATH].");
+  }
+  const [, task = "", inner = ""] = /^((?:name:|key:)?[^:]*):?(.*)$/s.exec(from) ?? [];
+  if (task === "") throw usage("--from needs a task's id, name or key, as in --from train:model.");
+  return path === undefined ? { task, path: inner } : { task: from, path };
 }
 
 function storedText(stored: StoredData): string {

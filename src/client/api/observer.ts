@@ -1,6 +1,16 @@
-/** `members` counts the saved members of a group. The other phases count bytes. */
+/**
+ * `members` counts the saved members of a group, `listing` files, and `waiting` nothing. The other
+ * phases count bytes.
+ */
 export interface TransferProgress {
-  readonly phase: "reading" | "sending" | "copying" | "downloading" | "members";
+  readonly phase:
+    | "listing"
+    | "reading"
+    | "sending"
+    | "waiting"
+    | "copying"
+    | "downloading"
+    | "members";
   readonly done: number;
   readonly total?: number | undefined;
   /** The node that gets the copy. */

@@ -1,7 +1,6 @@
 // Puts local files as a version. @see docs/protocol.md#putting-a-version
 
 import { Readable } from "node:stream";
-import { gzipSync } from "node:zlib";
 
 import { encodeFrames, type Frame } from "../../core/data/frames.ts";
 import type { DataVersionView, PutState } from "../../core/data/view.ts";
@@ -66,15 +65,10 @@ export async function putData(
   path: string,
   options: PutDataOptions,
 ): Promise<StoredData> {
-  assertUnnumbered(name);
-  const [scanned] = await Promise.all([scanSource(path, options), assertMayPut(http, name)]);
-  const { leftOut } = scanned;
-  if (leftOut.length > 0) {
-    const message = `not sending ${shownName(firstNames(leftOut, 5))}, because such files often hold keys; to send one, rename it.`;
-    options.onNotice?.({ kind: "skipped", message });
-  }
-  const source = await hashSource(scanned, options);
-  await assertUnchanged(source, options);
+  parseDataReference(name);
+  // A refusal ends the call, and with it the hashing.
+  const [, source] = await Promise.all([assertMayPut(http, name), readSource(path, options)]);
+  const { leftOut } = source;
   const manifest = blobOf(source.manifest);
   const counts = { totalBytes: 0, missingBytes: 0, position: 0 };
   const put: Put = { http, name, source, manifest, options, ...counts };
@@ -82,21 +76,23 @@ export async function putData(
   return { ...version, created, sentBytes: put.totalBytes, leftOut, warnings };
 }
 
-/** @throws FIELD_INVALID */
-export function assertUnnumbered(text: string): void {
-  const { name, version } = parseDataReference(text);
-  if (version === undefined) return;
-  const message = `a version cannot be changed or chosen; write only ${name}, which gets the next number.`;
-  throw new BlanketError("FIELD_INVALID", message, { field: "data" });
-}
-
-/** The node checks the caller and the cluster before it finds this empty manifest invalid. */
+/** The node checks the name and the caller before it finds that it lacks this manifest. */
 async function assertMayPut(http: Http, name: string): Promise<void> {
-  const blob = blobOf(gzipSync(""));
-  await blobRequests(http).putBlob(blob, 0);
-  await apiOf(http)("POST /data/:name/upload", { name }, { manifest: blob.sha256 }).catch(
+  const body = { manifest: "0".repeat(64) };
+  await apiOf(http)("POST /data/:name/upload", { name }, body, { isRepeatable: true }).catch(
     undefinedIf("UPLOAD_INVALID"),
   );
+}
+
+async function readSource(path: string, observer: Observer): Promise<HashedSource> {
+  const scanned = await scanSource(path, observer);
+  if (scanned.leftOut.length > 0) {
+    const message = `not sending ${shownName(firstNames(scanned.leftOut, 5))}, because such files often hold keys; to send one, rename it.`;
+    observer.onNotice?.({ kind: "skipped", message });
+  }
+  const source = await hashSource(scanned, observer);
+  await assertUnchanged(source, observer);
+  return source;
 }
 
 function blobOf(bytes: Uint8Array): NewBlob {
@@ -112,7 +108,7 @@ async function untilDone(put: Put): Promise<Extract<PutState, { state: "done" }>
   const { http, name, manifest, options } = put;
   const retry = createPatience("the upload", options);
   const body = { manifest: manifest.sha256, ...(options.shared && { shared: true }) };
-  const showCopy = createCopyProgress(options);
+  const show = createWaitProgress(options);
   const excused = new Set<string>();
   for (let hasManifest = false; ;) {
     try {
@@ -122,10 +118,8 @@ async function untilDone(put: Put): Promise<Extract<PutState, { state: "done" }>
       const state = await http.json<PutState>(request);
       if (state.state === "done") return state;
       if (state.state === "sending") await sendWanted(put, state);
-      if (state.state === "copying") {
-        put.position = 2 * put.source.bytes - state.missingBytes;
-        showCopy(state);
-      }
+      else show(state);
+      if (state.state === "copying") put.position = 2 * put.source.bytes - state.missingBytes;
     } catch (error) {
       // Another node may answer next, or one that has restarted.
       hasManifest = false;
@@ -137,7 +131,7 @@ async function untilDone(put: Put): Promise<Extract<PutState, { state: "done" }>
   }
 }
 
-const repeatable = { isRepeatable: true, timeoutMs: stalledMs } as const;
+export const repeatable = { isRepeatable: true, timeoutMs: stalledMs } as const;
 
 /**
  * Names a refusal that deserves one more try: the node lacks the manifest, or has dropped a
@@ -155,10 +149,12 @@ async function sendManifest({ http, manifest, options }: Put): Promise<void> {
   await sendMissing(blobs, [manifest], await blobs.missingBlobs([manifest.sha256]), options);
 }
 
-/** Returns a function that reports how much of its copy a node has. */
-export function createCopyProgress({ onProgress }: Observer) {
+/** Returns a function that reports the work of the nodes. */
+export function createWaitProgress({ onProgress }: Observer) {
   const totals = new Map<string, number>();
-  return ({ node, missingBytes }: Extract<PutState, { state: "copying" }>): void => {
+  return (state: Extract<PutState, { state: "preparing" | "copying" }>): void => {
+    if (state.state === "preparing") return onProgress?.({ phase: "waiting", done: 0 });
+    const { node, missingBytes } = state;
     const total = Math.max(totals.get(node) ?? 0, missingBytes);
     totals.set(node, total);
     onProgress?.({ phase: "copying", done: total - missingBytes, total, node });

@@ -5,12 +5,15 @@ import type { LongCall } from "../api/long-calls.ts";
 import type { Observer } from "../api/observer.ts";
 import type { Http } from "../http.ts";
 import type { GetDataOptions, SavedData } from "./get.ts";
+import type { ImportDataOptions } from "./import.ts";
 import type { PutDataOptions, StoredData } from "./put.ts";
 
 /** A `reference` is `NAME` or `NAME@VERSION`. @see docs/javascript.md#data-sets */
 export interface DataRequests {
   /** Stores a file or a directory as the next version, unless it equals the newest. */
   putData(name: string, path: string, options?: PutDataOptions): Promise<StoredData>;
+  /** Like `putData`, with the results of a task that has ended. */
+  importData(name: string, task: string, options?: ImportDataOptions): Promise<StoredData>;
   /** Each has only its newest version. */
   dataSets(): Promise<readonly DataSetView[]>;
   /** With all its versions, or with the one that is named. */
@@ -35,6 +38,11 @@ export function dataRequests(plain: Http, run: LongCall): DataRequests {
       run(given, async (http, options) => {
         const { putData } = await import("./put.ts");
         return putData(http, name, path, options);
+      }),
+    importData: (name, task, given = {}) =>
+      run(given, async (http, options) => {
+        const { importData } = await import("./import.ts");
+        return importData(http, name, task, options);
       }),
     dataSets: () => api("GET /data/"),
     dataSet: (name) => api("GET /data/:name", { name }),

@@ -2,7 +2,7 @@
 // as fast for small files.
 
 import { accessSync, constants, type Dirent, readdirSync, realpathSync, statSync } from "node:fs";
-import { basename, join, sep } from "node:path";
+import { basename, sep } from "node:path";
 
 import { trackedDotenvs } from "../../archive/git.ts";
 import { localAccessOf } from "../../archive/local-script.ts";
@@ -57,26 +57,33 @@ interface Folder {
 /** Size, mtime, ctime, inode, device, and whether it is executable. */
 const numbersPerFile = 6;
 
-/** Follows every link. @throws UPLOAD_INVALID with the paths that cannot be sent, UPLOAD_TOO_LARGE */
-export async function scanSource(root: string, { signal }: Observer): Promise<Source> {
+/** Follows every link. @throws UPLOAD_INVALID with what cannot be sent, UPLOAD_TOO_LARGE */
+export async function scanSource(root: string, { signal, onProgress }: Observer): Promise<Source> {
   const pace = createPace();
-  const pause = () => pace()?.then(() => signal?.throwIfAborted());
-  const walk: Walk = { root, paths: [], leftOut: [], problems: [], pause };
+  const paths: string[] = [];
+  function report(): void {
+    onProgress?.({ phase: "listing", done: paths.length });
+    signal?.throwIfAborted();
+  }
+  const walk: Walk = { root, paths, leftOut: [], problems: [], pause: () => pace()?.then(report) };
   const isDirectory = guarded(walk, root, () => statSync(placeOf(root)).isDirectory());
   // All names come first, so that too many of them are refused soon.
   if (isDirectory === true) await list(walk, { prefix: "", chain: [], isTracked: () => false });
   if (isDirectory === false) walk.paths.push(basename(root));
-  // `join` would resolve `link/..` differently than the system.
-  const base = root.endsWith("/") || root.endsWith(sep) ? root : root + sep;
-  const source = await measure(walk, isDirectory ? (path) => base + path : () => root);
+  const source = await measure(walk, (path) => (isDirectory ? below(root, path) : root));
   if (walk.problems.length > 0) throw cannotPut(walk.problems);
   if (source.paths.every((path) => path.endsWith("/"))) throw hasNoFiles(walk);
   return source;
 }
 
+/** `join` would resolve `link/..` differently than the system. */
+function below(root: string, path: string): string {
+  return root.endsWith("/") || root.endsWith(sep) ? root + path : root + sep + path;
+}
+
 async function list(walk: Walk, outer: Folder): Promise<void> {
   const { prefix } = outer;
-  const local = `${walk.root}${sep}${prefix}`;
+  const local = below(walk.root, prefix);
   const found = guarded(walk, local, () => ({
     real: nameOf(realpathSync.native(placeOf(local), "buffer")),
     entries: readdirSync(placeOf(local), { withFileTypes: true, encoding: "buffer" }),
@@ -179,9 +186,9 @@ function guarded<T>(walk: Walk, path: string, act: () => T): T | undefined {
 }
 
 function cannotPut(problems: readonly Problem[]): BlanketError {
-  const each = problems.map(({ path, why }) => `${join(path)} (${why})`);
-  const message = `cannot put ${shownName(firstNames(each, 10))}; a data set has only readable files and directories, so fix or remove ${each.length === 1 ? "it" : "them"}.`;
-  return new BlanketError("UPLOAD_INVALID", message, { path: join(problems[0]?.path ?? "") });
+  const each = problems.map(({ path, why }) => `${path} (${why})`);
+  const message = `cannot put ${shownName(firstNames(each, 10))}; a data set takes only readable files and directories, and links to them.`;
+  return new BlanketError("UPLOAD_INVALID", message, { path: problems[0]?.path });
 }
 
 function hasNoFiles({ root, leftOut }: Walk): BlanketError {

@@ -1,6 +1,7 @@
 import { approvalCases } from "./approval-cases.ts";
 import { backupCases } from "./backup-cases.ts";
 import { contextCases } from "./context-cases.ts";
+import { dataCases } from "./data-cases.ts";
 import { enterCases } from "./enter-cases.ts";
 import { installCases } from "./install-cases.ts";
 import { listCases } from "./list-cases.ts";
@@ -61,6 +62,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
   },
   ...removalCases,
   ...contextCases,
+  ...dataCases,
   ...listCases,
   edit: {
     right: ["blanket edit $WAITING --priority 5", 0],
