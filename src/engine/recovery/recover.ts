@@ -26,6 +26,7 @@ import { readSavedSpans } from "../hours/saved-spans.ts";
 import type { Sheets } from "../hours/sheets.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
+import type { DataIndex } from "../replica/data-index.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { LargeRecords } from "../replica/large-records.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -46,6 +47,7 @@ interface RecoverDeps {
   readonly replica: Replica;
   readonly summaries: Summaries;
   readonly cleanupIndex: CleanupIndex;
+  readonly dataIndex: DataIndex;
   readonly largeRecords: LargeRecords;
   readonly named: NamedIndex;
   readonly noticeIndex: NoticeIndex;
@@ -183,7 +185,10 @@ async function readTasks(deps: RecoverDeps): Promise<void> {
     },
   });
   replica.rows.loaded();
-  for (const record of live) deps.named.put(record);
+  for (const record of live) {
+    deps.named.put(record);
+    deps.dataIndex.putTask(record);
+  }
   await readVotes(deps, live);
 }
 

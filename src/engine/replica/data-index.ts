@@ -40,6 +40,8 @@ export interface DataIndex {
   /** Whether the task can never get these files: the version was removed, or has other content. */
   isGone(use: DataUse): boolean;
   users(): Iterable<DataUsers>;
+  /** For the records that are read from the store. It follows later changes by itself. */
+  putTask(record: TaskRecord): void;
   /** `before` is undefined for a new version, and `after` for one that was removed. */
   onVersion(
     listener: (after: DataVersion | undefined, before: DataVersion | undefined) => void,
@@ -118,7 +120,7 @@ function unknownData({ name, version }: DataReference, { byName }: Groups): Blan
   return new BlanketError("DATA_UNKNOWN", message, { name, ...(version && { version }) });
 }
 
-function createUsers(replica: Replica): Pick<DataIndex, "users" | "onUse" | "reset"> {
+function createUsers(replica: Replica): Pick<DataIndex, "users" | "putTask" | "onUse" | "reset"> {
   const groups = new Map<
     string,
     { readonly uses: readonly DataUse[]; readonly ids: Set<TaskId> }
@@ -134,7 +136,7 @@ function createUsers(replica: Replica): Pick<DataIndex, "users" | "onUse" | "res
     if (groups.get(key)?.ids.size === 0) groups.delete(key);
   }
 
-  replica.onReplaced((record) => {
+  function putTask(record: TaskRecord): void {
     const { id, decided } = record;
     const { spec } = decided;
     if ((spec.data ?? spec.workflow?.data) === undefined || !isUnfinished(record)) return leave(id);
@@ -146,9 +148,11 @@ function createUsers(replica: Replica): Pick<DataIndex, "users" | "onUse" | "res
     groups.set(key, group);
     group.ids.add(id);
     for (const listener of listeners) listener();
-  });
+  }
 
+  replica.onReplaced(putTask);
   return {
+    putTask,
     *users() {
       for (const group of groups.values()) {
         // A task that another node has deleted goes without a last change.
