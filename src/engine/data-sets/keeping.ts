@@ -97,8 +97,10 @@ function untilReplaced({ members }: KeepingDeps, { keepers }: DataVersion): Agai
 
 /** Returns once the transfer has ended or stalled. A keeper that cannot get the files steps down. */
 async function repair(deps: KeepingDeps, version: DataVersion, isCurrent: () => boolean) {
-  const { ports, options, members, dataFetcher } = deps;
-  const stateOf = () => dataFetcher.transfers().get(version.tree)?.state;
+  const { ports, options, members, dataTrees, dataFetcher } = deps;
+  // A `put` can complete the tree before the transfer has noticed, and `fetch` then waits no more.
+  const stateOf = () =>
+    dataTrees.isWhole(version.tree) ? undefined : dataFetcher.transfers().get(version.tree)?.state;
   do {
     await Promise.race([
       dataFetcher.fetch(fetchOrderOf(deps, version)),
