@@ -7,7 +7,7 @@ import { type DataTree, referenceText } from "../../core/spec/data-use.ts";
 import { createLifecycle, createPeriodic, type Loop, type Resettable } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { isCaughtUp, type Session } from "../base/session.ts";
-import { createWorkQueue } from "../base/work-queue.ts";
+import { type AgainInMs, createWorkQueue } from "../base/work-queue.ts";
 import type { DataFetcher } from "../data-trees/fetcher.ts";
 import type { DataTrees, FoundDamage } from "../data-trees/trees.ts";
 import type { Runs } from "../execution/runs.ts";
@@ -40,11 +40,11 @@ export function createUpkeep(deps: UpkeepDeps): Loop & Resettable {
     ports.log.warn("failed to maintain a data set", { error });
     return backoffMs(retryMs, retries);
   };
-  const queueOf = <K>(name: string, work: (key: K) => Promise<number | undefined>) =>
-    loops.add(createWorkQueue<K>(deps, { name, concurrency: 1, work, onError }));
-  const checks = queueOf("data_checks", createChecker(deps));
+  const queueOf = <K>(name: string, work: (key: K) => Promise<AgainInMs>, scan = () => {}) =>
+    loops.add(createWorkQueue<K>(deps, { name, concurrency: 1, work, onError, scan }));
   const notes = queueOf("data_damage", (damage: FoundDamage) => noteDamage(deps, damage));
   const removals = queueOf("data_removals", (tree: DataTree) => removeOrphan(deps, tree));
+  const checks = queueOf("data_checks", createChecker(deps), review);
 
   function review(): void {
     const now = ports.clock.now();
@@ -56,8 +56,9 @@ export function createUpkeep(deps: UpkeepDeps): Loop & Resettable {
 
   loops.add(createPeriodic(ports.clock, reviewMs, review));
   runs.onFinish((id) => {
+    // The use is on disk, so the check also follows a restart that comes first.
     for (const { tree } of replica.live(id)?.working.decided.spec.data ?? [])
-      if (tree) checks.add(tree);
+      if (tree && dataTrees.use(tree)) checks.add(tree);
   });
   dataTrees.onChange((tree, damage) => {
     if (damage === undefined) return;
@@ -81,7 +82,7 @@ function createChecker({ ports: { clock }, dataTrees }: UpkeepDeps) {
   let restsUntil = 0;
   return async (tree: DataTree): Promise<number | undefined> => {
     const startedAt = clock.monotonic();
-    if (startedAt < restsUntil) return restsUntil - startedAt;
+    if (startedAt < restsUntil) return Math.ceil(restsUntil - startedAt);
     await dataTrees.check(tree);
     restsUntil = clock.monotonic() + restFactor * (clock.monotonic() - startedAt);
     return undefined;

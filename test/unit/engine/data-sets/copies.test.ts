@@ -87,6 +87,18 @@ describe("a task with data", () => {
     expect((await lab.ended(task)).state).toBe("SUCCESS");
   });
 
+  it("still keeps its version from removal, and gets it fetched, after a restart", async () => {
+    const { lab, others } = await withCats();
+    const [node] = others;
+    const notBefore = lab.machines[node].clock.now() + 10_000;
+    const task = await lab.job("read", { ...reading("cats"), tags: others, notBefore });
+    await lab.pass(1_000);
+    lab.machines[node].killDaemon();
+    await lab.start(node);
+    await expect(lab.remove("cats@1", node)).rejects.toMatchObject({ code: "DATA_IN_USE" });
+    expect((await lab.ended(task)).state).toBe("SUCCESS");
+  });
+
   it("gets the newest version on a node that has just returned", async () => {
     const { lab } = await withCats();
     lab.machines.badger.killDaemon();
@@ -130,6 +142,37 @@ describe("the copies of a version", () => {
     expect(problems).toMatchObject([{ cause: "lost" }]);
     expect(await lab.put("cats", cats)).toMatchObject({ created: false, sentBytes: 4 });
     expect((await lab.ended(task)).state).toBe("SUCCESS");
+  });
+
+  it("are checked after a restart that came between a task's end and its check", async () => {
+    const { lab, version, keepers } = await withCats();
+    const [node] = keepers;
+    lab.script["vandal"] = { runMs: 5_000 };
+    const task = await lab.job("vandal", { ...reading("cats"), tags: [node] });
+    await lab.started("vandal");
+    await lab.ended(await lab.job("other", { ...reading("cats"), tags: [node] }));
+    await lab.pass(1_000);
+    lab.treeOf(node, version).files.get("a.jpg").bytes = Buffer.from("oops");
+    const store = lab.machines[node].data();
+    const { check } = store;
+    store.check = () => new Promise(() => {});
+    await lab.ended(task);
+    lab.machines[node].killDaemon();
+    store.check = check;
+    await lab.start(node);
+    await lab.pass(5_000);
+    expect(lab.treeOf(node, version).files.get("a.jpg").bytes.toString()).toBe("aaaa");
+  });
+
+  it("can be put again while their keeper still waits for another node's files", async () => {
+    const { lab, version } = await withCats(["rabbit", "otter"]);
+    for (const node of version.keepers) lab.treeOf(node, version).files.delete("a.jpg");
+    await lab.ended(await lab.job("first", { ...reading("cats"), tags: ["rabbit"] }));
+    // The keeper renews its transfer every 5 s, and the put ends just before that.
+    await lab.pass(4_000);
+    await lab.put("cats", cats, "rabbit");
+    await lab.pass(5_000);
+    expect(lab.holders(version)).toEqual(["otter", "rabbit"]);
   });
 
   it("go if they are spare when space is short, but not while no keeper answers", async () => {
