@@ -61,13 +61,14 @@ const schedulesRunAtOnce = ["nightly-backup", "sync-inventory"];
 
 const patiently = (send: () => Promise<unknown>) => withRetries(policies.newCluster, send);
 
-/** Applies the sample types, with their schedules, and submits the sample tasks. */
+/** Applies the sample types, with their schedules, puts a data set and submits the tasks. */
 export async function startDemo(url: string): Promise<void> {
   const client = createClient({ url });
   try {
     for (const { name, toml } of await readTypes([demoTypes])) {
       await patiently(() => client.applyTaskType(name, { toml, uploads: [] }, { dryRun: false }));
     }
+    await patiently(() => client.putData("sales", `${demoTypes}/sales.csv`));
     for (const task of tasks)
       await patiently(() => client.submit({ ...task, key: `demo-${task.name}` }));
     // A tick may have come first.

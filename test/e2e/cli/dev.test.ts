@@ -73,6 +73,7 @@ test("--demo runs sample work, and prints the address of the web UI", async () =
   const demo = createCli(url);
   expect(await demo.blanket("wait", "quarterly-report")).toMatchObject({ code: 0 });
   expect(await demo.output("schedule", "ls")).toContain("nightly-backup");
+  expect(await demo.output("data", "ls")).toContain("sales");
 });
 
 test("ends quietly when nobody reads it any more", async () => {
