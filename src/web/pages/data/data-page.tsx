@@ -25,7 +25,7 @@ export function DataPage() {
 function DataList() {
   const query = useQuery("GET /data/", {});
   return (
-    <Page title="Data sets" subtitle="Named, versioned files that tasks read without a copy">
+    <Page title="Data sets" subtitle="Named, versioned files that tasks read">
       <Card isFlush>
         <Loaded query={query}>
           {(sets) => (sets.length > 0 ? <DataTable sets={sets} /> : <NoData />)}
