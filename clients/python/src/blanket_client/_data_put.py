@@ -15,7 +15,7 @@ from urllib.parse import quote
 from ._blobs import blob_of, read_unchanged, send_missing
 from ._connection import Node
 from ._errors import BlanketError, Json
-from ._http import PAUSE_SECONDS, Cluster, ask, request, unreachable
+from ._http import Cluster, ask, request, unreachable
 from ._selection import private_kind, tracker
 from ._windows import mode_of
 
@@ -147,11 +147,9 @@ def put_files(cluster: Cluster, route: str, entries: Sequence[Entry], shared: bo
             state: Json = ask(node, "POST", f"{route}/upload", body, STALLED_SECONDS)
             if state["state"] == "done":
                 return state
-            if state["state"] != "sending":
-                time.sleep(PAUSE_SECONDS)
-            elif state == last:
-                raise unreachable(node, "it stores none of the files that it gets")
-            else:
+            if state["state"] == "sending":
+                if state == last:
+                    raise unreachable(node, "it stores none of the files that it gets")
                 send(node, state)
             last = state
 
@@ -166,4 +164,3 @@ def put_results(cluster: Cluster, route: str, body: Json) -> Json:
         )
         if state["state"] == "done":
             return state
-        time.sleep(PAUSE_SECONDS)
