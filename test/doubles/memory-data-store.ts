@@ -6,7 +6,7 @@ import { type DataFile, isDirectory } from "../../src/core/data/manifest.ts";
 import { BlanketError } from "../../src/core/errors.ts";
 import type { DataTree } from "../../src/core/spec/data-use.ts";
 import type { Clock } from "../../src/ports/clock.ts";
-import type { DataStore, TreeWriter } from "../../src/ports/data-store.ts";
+import type { DataStore, ListedResults, TreeWriter } from "../../src/ports/data-store.ts";
 
 interface MemoryTree {
   packed: Uint8Array;
@@ -20,6 +20,8 @@ interface MemoryTree {
 /** Data sets in memory, with access for tests. */
 export interface MemoryDataStore extends DataStore {
   readonly trees: Map<DataTree, MemoryTree>;
+  /** The files that any task seems to have left, by path. */
+  readonly results: Map<string, Buffer>;
   readonly readers: Map<string, Parameters<DataStore["admit"]>[1]>;
 }
 
@@ -30,6 +32,7 @@ export function createMemoryDataStore({
 }): MemoryDataStore {
   const trees = new Map<DataTree, MemoryTree>();
   const readers: MemoryDataStore["readers"] = new Map();
+  const results: MemoryDataStore["results"] = new Map();
   const parts = new Map<string, Buffer>();
 
   function intact(tree: DataTree, { path, sha256 }: DataFile) {
@@ -70,7 +73,8 @@ export function createMemoryDataStore({
 
   return {
     trees,
-    listResults: async () => undefined,
+    results,
+    listResults: async () => listingOf(results),
     readers,
     pathOf: (tree) => `/memory/datasets/${tree}`,
     list: async () =>
@@ -120,4 +124,18 @@ export function createMemoryDataStore({
     admit: async (folder, reader) => void readers.set(folder, reader),
     remove: async (tree) => void trees.delete(tree),
   };
+}
+
+function listingOf(results: ReadonlyMap<string, Buffer>): ListedResults {
+  const files = [...results].map(([path, bytes]) => ({
+    path,
+    source: path,
+    sizeBytes: bytes.length,
+    isExecutable: false,
+    sha256: hash("sha256", bytes),
+  }));
+  async function* read({ path }: DataFile, offset: number) {
+    yield results.get(path).subarray(offset);
+  }
+  return { files, leftOut: [], read };
 }

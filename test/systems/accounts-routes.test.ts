@@ -65,7 +65,11 @@ async function submitWork() {
   await lab.ask(alice, `PUT /blob/${sha256}`, content);
   const array = { items: ["canary-1", "canary-2"] };
   const ended = {
-    ended: { ...job('echo canary; echo word=canary >"$BLANKET_OUTPUT"'), key: "canary" },
+    ended: {
+      ...job('echo canary; echo word=canary >"$BLANKET_OUTPUT"'),
+      key: "canary",
+      name: "finished",
+    },
     failed: { ...job("true"), outputs: ["canary.out"] },
     array: { ...job("true"), array },
     packs: { ...job("true"), array: { ...array, pack: 2 } },
@@ -183,6 +187,18 @@ describe("with accounts", () => {
       expect((await lab.call(alice, `GET /task/${query}`)).text).toContain("canary");
       expect((await lab.call({ user: "bob" }, `GET /task/${query}`)).text).not.toContain("canary");
     }
+  });
+
+  it("makes a data set only from one's own results", async () => {
+    const bob: Who = { user: "bob" };
+    const body = { task: ids.ended };
+    expect((await lab.call(bob, "POST /data/taken/import", body)).status).toBe(403);
+    await eventually("the data set exists", async () => {
+      return (await lab.ask(alice, "POST /data/kept/import", body)).state === "done";
+    });
+    const file = "GET /data/kept/file?path=canary.txt";
+    expect((await lab.call(alice, file)).text).toContain(content);
+    expect((await lab.call(bob, file)).status).toBe(403);
   });
 
   it("keeps a submitted file from a colleague", async () => {

@@ -19,6 +19,12 @@ export const dataCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/data/cats@2/upload", "FIELD_INVALID", { manifest }],
     other: ["/data/dogs/upload", 200, { manifest, shared: true }],
   },
+  "POST /data/{name}/import": {
+    right: ["/data/bert/import", 200, { task: "SUCCESS" }],
+    wrong: ["/data/bert/import", "TRANSITION_ILLEGAL", { task: "RUNNING", force: true }],
+    boundary: ["/data/bert/import", "FIELD_INVALID", { task: "SUCCESS", path: "model/../.." }],
+    other: ["/data/bert/import", "TASK_UNKNOWN", { task: "nobody" }],
+  },
   ...justAsked("/data/"),
   "GET /data/{name}": {
     right: ["/data/cats", 200],

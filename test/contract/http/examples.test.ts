@@ -45,6 +45,8 @@ const refusedHere: Readonly<Record<string, number>> = {
   // The examples name no real manifest. data-cases.ts does.
   "POST /data/{name}/upload": 400,
   "PUT /data/{name}/upload/{manifest}": 400,
+  // No task here has the name of the example.
+  "POST /data/{name}/import": 404,
   "POST /token/redeem": 410,
   "DELETE /secret/{name}": 404,
   "DELETE /task_type/{name}": 404,

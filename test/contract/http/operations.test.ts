@@ -22,6 +22,7 @@ beforeAll(async () => {
   await live.ask("PUT", "/secret/GIT_HOOK", bodyOf({ value: hookSecret }));
   await live.ask("PUT", "/task_type/hooked", bodyOf({ toml: `command = "true"${hookTable()}` }));
   await live.ask("PUT", `/blob/${exampleData.manifest}`, bodyOf(exampleData.packed));
+  live.world.data.results.set("model", Buffer.from("weights"));
   const document = (await live.ask("GET", "/openapi.json")).json() as OpenapiDocument;
   described = readDescription(document);
 });
@@ -45,7 +46,7 @@ describe.each(Object.entries(operationCases))("%s", (name, cases) => {
   it.each(Object.entries(cases))("takes what is %s", async (_kind, asked: Case) => {
     const [path, expected, body, headers] = asked;
     const answer = await live.ask(methodOf(name), await withTask(path), {
-      ...bodyOf(body),
+      ...bodyOf(await withTaskField(body)),
       headers,
     });
     const code = answer.status < 400 ? answer.status : (answer.json() as { code: unknown }).code;
@@ -88,4 +89,9 @@ function bodyOf(body: unknown): { readonly body?: string | Uint8Array } {
 async function withTask(path: string): Promise<string> {
   const state = offeredStates.find((offered) => path.split(/[/?]/).includes(offered));
   return state === undefined ? path : path.replace(state, await live.taskIn(state));
+}
+
+async function withTaskField(body: unknown): Promise<unknown> {
+  const state = offeredStates.find((offered) => offered === (body as { task?: unknown })?.task);
+  return state === undefined ? body : { ...(body as object), task: await live.taskIn(state) };
 }

@@ -81,6 +81,8 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /data/:name/content": { ...secret, query: "ranges=0-1" },
   "POST /data/:name/upload": { ...owner, body: { manifest: canaryData.manifest } },
   "PUT /data/:name/upload/:manifest": owner,
+  // The task is the one that has ended, and it has no such file.
+  "POST /data/:name/import": { ...owner, body: { task: "finished", path: "missing" } },
   "PATCH /data/:name": { ...owner, body: { shared: false } },
   "DELETE /data/:name": owner,
   "GET /stats": all,
