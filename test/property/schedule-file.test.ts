@@ -74,6 +74,7 @@ const tasks = some({
   pool: one("db"),
   driver: one("podman"),
   image: one("alpine"),
+  data: one([], ["cats", "dogs@2:pets"], ["", "cats"]),
   driverOptions: one({ network: "none" }),
   environment: some({ A: text, N: one("007") }),
   notify: one({ to: [] }, { to: ["ops"], on: ["failure"], overdue: 61.5, afterFailures: 2 }),

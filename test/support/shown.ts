@@ -66,6 +66,7 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     outputs: [],
     killGrace: null,
     checkpointPaths: [],
+    data: [],
     oomPolicy: null,
     gpuMemory: null,
     gpuModel: [],

@@ -58,6 +58,7 @@ export class Retry extends Command {
     "A task from `submit ./flow.toml` keeps the file as it was sent. To use your edits to it or to its included files, pass -f flow.toml, or put the file after the id. Each edited upload needs its own -f too.",
     "--from takes the paths that `logs` prints, such as build, align/7, sub/step or an index of an array. align/failed names the members that failed under allow_failure.",
     "A task or member that did not succeed resumes from its checkpoint, if it saved one.",
+    "A retry keeps the versions of its data sets. To use the newest, pass --data NAME.",
     "The flags of `edit`, such as --memory, -e and -f, change the retry. --name and --label are filters here.",
     heldAdvice,
   ].join("\n\n");

@@ -54,7 +54,7 @@ export const userFieldFlags = {
     kind: "texts",
     value: "NAME[@VERSION][:PATH]",
     summary:
-      "Read this data set, at PATH or else at NAME, and at $BLANKET_DATA_<PATH>; repeatable.",
+      "Read this data set at PATH, which defaults to NAME, or through a variable such as $BLANKET_DATA_CATS; repeatable. Pass '' to drop the others.",
   },
   pool: {
     kind: "text",
@@ -180,7 +180,7 @@ const readers: {
   killGrace: (flags) =>
     ifGiven(flags["kill-grace"], (text) => readDurationFlag("--kill-grace", text) / 1_000),
   checkpointPaths: ({ checkpoint }) => checkpoint && readGlobs(checkpoint),
-  data: ({ data }) => data?.filter((text) => text !== ""),
+  data: ({ data }) => data,
   onLost: (flags) => ifGiven(flags["on-lost"], readOnLost),
   retries: ({ retries }) =>
     ifGiven(retries, (text) => readWholeNumber("--retries", text, 0, limits.attemptsMax - 1)),

@@ -276,6 +276,12 @@ function stopRows(task: TaskView, now: number): readonly Row[] {
   return rows.filter(([, value]) => value !== "");
 }
 
+/** A node of an older release sends no `data`. */
+function dataRows(task: TaskView): readonly Row[] {
+  const uses = task.group?.data ?? task.data;
+  return uses?.length ? [["data", harmless(uses.join(", "))]] : [];
+}
+
 function optionRows(task: TaskView, now: number): readonly Row[] {
   const { tags, priority, key, onLost, retryOf } = task;
   const { name, labels, retries, cwd, stdin, retriedBy, notify } = task;
@@ -286,6 +292,7 @@ function optionRows(task: TaskView, now: number): readonly Row[] {
     ...(cwd ? [["runs in", harmless(cwd)] as const] : []),
     ...(task.hasSealedEnvironment ? [["environment", "the submitter's, sealed"] as const] : []),
     ...(task.secretNames ? [["secrets", harmless(task.secretNames.join(", "))] as const] : []),
+    ...dataRows(task),
     ...(stdin ? [["stdin", harmless(stdin)] as const] : []),
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),

@@ -7,6 +7,7 @@ import { sameData } from "../../core/compare.ts";
 import { scheduleSourceOf } from "../../core/named/applied-type.ts";
 import { unwrapJob, wrapJob, startsWithWrapper } from "../../core/schedule/cron-wrapper.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
+import { dataUseText, mergeData, parseDataUses } from "../../core/spec/data-use.ts";
 import { isAlways } from "../../core/spec/schedule-definition.ts";
 import { isFilePart } from "../../core/spec/submitted-file.ts";
 import { isMasked } from "../../core/task-type/mask.ts";
@@ -161,6 +162,7 @@ function taskChanges({ task }: ScheduleView, flags: Flags, command: string | und
     : null;
   const changes = {
     ...others,
+    ...dataChange(task.data, others.data),
     ...(notify && { notify: { on, overdue: null, afterFailures: null, ...notify } }),
   };
   const { type } = flags;
@@ -170,6 +172,12 @@ function taskChanges({ task }: ScheduleView, flags: Flags, command: string | und
   if (type === undefined) return changes;
   if (task.type !== "bash_task" || type === task.type) return { ...changes, type };
   return { ...changes, type, environment: { DEFAULT_COMMAND: null, ...environment } };
+}
+
+/** As for a task, `--data` replaces by path. A merge patch would replace the whole list. */
+function dataChange(before: readonly string[] | undefined, given?: readonly string[] | null) {
+  if (!before || !given) return {};
+  return { data: mergeData(parseDataUses(before), parseDataUses(given)).data?.map(dataUseText) };
 }
 
 /** If `toEditableTask` keeps an imported job's wrapper, a plain command would replace it. */

@@ -74,6 +74,7 @@ function taskRows(task: TemplateView): readonly Row[] {
     gpuModel,
     killGrace,
     checkpointPaths,
+    data,
     driverOptions = {},
     cron,
     cronInput,
@@ -89,6 +90,7 @@ function taskRows(task: TemplateView): readonly Row[] {
     ...(isCommand ? commandRows(command) : [["type", type] as const]),
     ...pairs(isCommand ? variables : environment).map((pair): Row => ["variable", pair]),
     ...[...new Set(files)].map((file): Row => ["file", file]),
+    ["data", dataText(data)],
     ["needs", tags.join(", ")],
     ["resources", resources && resourcesText(fromResourcesView(resources))],
     ["GPU choice", gpuChoiceText({ gpuMemory, gpuModel })],
@@ -106,6 +108,11 @@ function taskRows(task: TemplateView): readonly Row[] {
     ...Object.entries(others).map(([field, value]): Row => [field, String(value)]),
     ["driver options", pairs(driverOptions).join(", ")],
   ];
+}
+
+/** An empty list, or an empty text in it, drops the type's data sets. */
+function dataText(data: readonly string[] | undefined): string | undefined {
+  return data && (data.filter((use) => use !== "").join(", ") || "none");
 }
 
 /** A blank line is a space, because an empty row would be omitted. */

@@ -62,6 +62,7 @@ export const dataUses = Type.Immutable(
       version: Type.Optional(count),
       path: text,
       tree: Type.Optional(dataTree),
+      chosenBy: Type.Optional(Type.Union([Type.Literal("newest"), Type.Literal("retry")])),
     }),
   ),
 );

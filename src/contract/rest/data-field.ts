@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
-import { parseDataUse } from "../../core/spec/data-use.ts";
+import { parseDataUses } from "../../core/spec/data-use.ts";
 
 export const dataField = {
   field: "data",
@@ -9,7 +9,7 @@ export const dataField = {
     Type.Array(Type.String(), { maxItems: limits.dataUsesMax, examples: [[]] }),
   ),
   description:
-    "The data sets that the command reads, each as `NAME[@VERSION][:PATH]`. Without a version, it gets the newest. One replaces that of the type with the same path.",
+    "The data sets that the command reads, each as `NAME[@VERSION][:PATH]`. Without a version, it gets the newest. Each replaces the one with the same path in the type, or in the task that is edited. An empty list, or an empty text in it, also drops their others.",
   onNull: "removes all",
   view: Type.Unsafe<readonly string[]>(
     Type.Array(Type.String(), {
@@ -17,5 +17,5 @@ export const dataField = {
       examples: [["cats@3"]],
     }),
   ),
-  parse: (given: readonly string[]) => [...new Set(given)].map(parseDataUse),
+  parse: parseDataUses,
 } as const;

@@ -46,6 +46,11 @@ export const groupProperties = {
             description: "The variables that tell apart members with the same `item`.",
           }),
         ),
+        data: Type.Optional(
+          Type.Array(Type.String(), {
+            description: "The data sets of all steps of a workflow, with their versions.",
+          }),
+        ),
         status: Type.Optional(
           Type.Union(
             [

@@ -45,6 +45,7 @@ const misfits: ReadonlyMap<string, string> = new Map([
     "checkpoint_paths",
     `must be an array of up to ${limits.checkpointPathsMax} paths, such as ["ckpt/"].`,
   ],
+  ["data", `must be an array of up to ${limits.dataUsesMax} data sets, such as ["cats"].`],
   ["gpu_memory", 'must be a size, such as "20GB".'],
   ["gpu_model", 'must be names in quotes, such as ["h100", "4090"], or [] for any model.'],
   ["container", 'must be a table: start it with [container], and add image = "…".'],

@@ -290,7 +290,6 @@ function givenSettings(
     }),
     ...(own.cwd !== undefined && { cwd: own.cwd }),
     ...(own.labels && { labels: own.labels }),
-    ...(own.data && { data: own.data }),
     ...(own.resources && { resources: own.resources }),
     ...gpuSettings(own),
   };
@@ -329,6 +328,7 @@ function readWork(
   );
   const overrides = {
     ...givenSettings(table, own),
+    ...(settings.data && { data: settings.data }),
     ...ownPool(settings.name, source),
     ...(table.driver !== undefined && { driver: table.driver }),
     ...(table.container?.image !== undefined && { image: table.container.image }),

@@ -14,13 +14,12 @@ import {
   taskId,
   text,
   texts,
-  userFields,
 } from "../records/spec-schemas.ts";
 import { ballot, spec, taskRecord } from "../records/task-schemas.ts";
-import { retryPolicy } from "../records/task-spec-schema.ts";
 import { accessToken } from "../records/token-schema.ts";
 import { gpuNodeSchema, gpuSchema, taskGpuSchema } from "../schema/gpus.ts";
 import { listOf } from "../schema/list-of.ts";
+import { checkContext, submission } from "./check-schemas.ts";
 import * as data from "./data-schemas.ts";
 import { registerReply, registerRequest } from "./register-schemas.ts";
 
@@ -35,29 +34,6 @@ const tail = Type.Object({
   stdout: streamTail,
   stderr: streamTail,
   order: listOf(Type.Object({ stdout: count, stderr: count })),
-});
-
-const submission = Type.Object({
-  type: text,
-  environment: namedTexts,
-  tags: texts,
-  key: Type.Optional(text),
-  ...Type.Partial(userFields).properties,
-  requires: Type.Optional(texts),
-  gang: Type.Optional(count),
-  files: listOf(fileReference),
-});
-
-const checkContext = Type.Object({
-  deferred: Type.Optional(texts),
-  step: Type.Optional(text),
-  isScheduled: Type.Optional(Type.Boolean()),
-  stays: Type.Optional(Type.Boolean()),
-  isSealed: Type.Optional(Type.Boolean()),
-  secrets: Type.Optional(texts),
-  runsAs: Type.Optional(text),
-  within: Type.Optional(texts),
-  retry: Type.Optional(retryPolicy),
 });
 
 const workerKind = Type.Literal("added");

@@ -1,6 +1,7 @@
 import type { TaskCause } from "../causes.ts";
 import { formatDuration } from "../duration.ts";
 import type { Outcome } from "../register/value.ts";
+import { dataUseText } from "../spec/data-use.ts";
 import { countCodes, decodeCodes, failureCodes, itemCodes } from "../spec/pack.ts";
 import { type Progress, stepCodes } from "../spec/progress.ts";
 import type { TaskSpec } from "../spec/spec.ts";
@@ -27,6 +28,7 @@ export function groupView(spec: TaskSpec, isOver: boolean, seen: StateOf): Group
     ...(counts ?? unstarted),
     ...limitsView(spec),
     ...(columns.length > 0 && { columns: [...new Set(columns)] }),
+    ...dataView(spec),
     gang: gangView(spec),
   };
 }
@@ -34,6 +36,10 @@ export function groupView(spec: TaskSpec, isOver: boolean, seen: StateOf): Group
 function limitsView({ array }: TaskSpec) {
   const { maxParallel = null, maxFailures = null, pack } = array ?? {};
   return { maxParallel, maxFailures, ...(pack !== undefined && { pack }) };
+}
+
+function dataView({ workflow }: TaskSpec): Pick<GroupView, "data"> {
+  return workflow?.data ? { data: [...new Set(workflow.data.map(dataUseText))] } : {};
 }
 
 function gangView({ array, progress }: TaskSpec): GroupView["gang"] {

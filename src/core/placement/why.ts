@@ -2,6 +2,7 @@ import type { TaskCause } from "../causes.ts";
 import { sameData } from "../compare.ts";
 import { installAdvice, isOwnContainer } from "../driver/accounts.ts";
 import type { WorkerKind } from "../driver/offer.ts";
+import { dataFeature } from "../features.ts";
 import { describeMissingSecrets } from "../named/secret.ts";
 import { amountOf, gpuCountOf } from "../resources/resources.ts";
 import { fitOf, holdFor, namesWith, type Room, totalOf } from "../resources/room.ts";
@@ -124,8 +125,10 @@ function whyUnable(needs: Needs, groups: readonly WorkerGroup[]): string {
 
 /** An external worker may have what the task lacks, but it is not among the task's groups. */
 function uncounted(needs: Needs): string {
-  if (!hasOwnSecrets(needs) || configuredDriver(needs) !== undefined) return "";
-  return ", apart from any external workers, which get no secrets";
+  if (configuredDriver(needs) !== undefined) return "";
+  const others = ", apart from any external workers, which get no";
+  if (hasOwnSecrets(needs)) return `${others} secrets`;
+  return needs.requires?.includes(dataFeature) ? `${others} data sets` : "";
 }
 
 /** Set if some node could run the task, were its cards not busy or broken. */

@@ -48,6 +48,7 @@ export const fileKeys = {
     "environment.optional",
     "allow_uploads",
     "checkpoint_paths",
+    "data",
     "outputs",
     "optional_outputs",
     "on_lost",

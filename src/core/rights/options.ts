@@ -4,6 +4,7 @@ import type { Actor } from "../access/owner.ts";
 import { formatDuration } from "../duration.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
+import { parseDataUses } from "../spec/data-use.ts";
 import { pickUserFields, type UserFieldChanges, type UserFields } from "../spec/user-fields.ts";
 import { isAdmin } from "./privacy.ts";
 
@@ -20,9 +21,10 @@ export function assertKillGrace(
 
 /** The options that a task copies from its type's file, and that a restricted token cannot set. */
 export function fixedOptionsOf(document: object): Partial<UserFields> {
-  const { checkpoint_paths: paths } = document as { checkpoint_paths?: readonly string[] };
+  const { checkpoint_paths: paths, data } = document as Record<string, string[] | undefined>;
   return {
     ...pickUserFields(document, ["cwd", "tty", "ports"]),
     ...(paths && { checkpointPaths: [...new Set(paths)] }),
+    ...(data && { data: parseDataUses([data].flat()) }),
   };
 }

@@ -147,7 +147,7 @@ export function privateTask(task: TaskView): TaskView {
   // It is named after a step.
   if (task.pool && isPoolOfFile(task.pool)) Reflect.set(view, "pool", null);
   if (task.group) {
-    const { columns: _columns, ...counts } = task.group;
+    const { columns: _columns, data: _data, ...counts } = task.group;
     view.group = { ...counts, status: null };
   }
   view.attempts = task.attempts.map(privateAttempt);

@@ -24,7 +24,12 @@ export type DataUse = DataReference & {
   /** Of the link in the task's directory. It also names the variable. */
   readonly path: string;
   readonly tree?: DataTree;
+  /** Set if it was named without a version, or if a retry has replaced what a step names. */
+  readonly chosenBy?: "newest" | "retry";
 };
+
+/** Stands for an empty text in a list, which drops the uses that the list would be merged with. */
+const noOthers: DataUse = { name: "", path: "" };
 
 const namePattern = /^[A-Za-z0-9][\w.-]*$/;
 const pathPattern = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/;
@@ -49,13 +54,48 @@ export function parseDataReference(text: string): DataReference {
 
 /** Parses `NAME[@VERSION][:PATH]`. @throws FIELD_INVALID */
 export function parseDataUse(text: string): DataUse {
-  const [first = "", ...rest] = text.split(":");
+  const [first = ""] = text.split(":");
   const reference = parseDataReference(first);
-  const path = rest.length === 0 ? reference.name : rest.join(":").replace(/^\.\/|\/$/g, "");
+  const path = dataPathIn(text);
   if (pathPattern.test(path) && path.length <= pathCharsMax) return { ...reference, path };
   throw invalid(
     `${quoted(text)} has no valid path; write one inside the task's directory, with letters, digits, dots, dashes and underscores, as in ${first}:data.`,
   );
+}
+
+/** The path in `NAME[@VERSION][:PATH]`. The text need not be valid. */
+export function dataPathIn(text: string): string {
+  const colon = text.indexOf(":");
+  if (colon === -1) return text.replace(/@.*/, "");
+  return text.slice(colon + 1).replace(/^\.\/|\/$/g, "");
+}
+
+/** Parses the value of the option. @throws FIELD_INVALID */
+export function parseDataUses(texts: readonly string[]): readonly DataUse[] {
+  const uses = [...new Set(texts)].map((text) => (text === "" ? noOthers : parseDataUse(text)));
+  const named = uses.filter(namesData);
+  assertUsesApart(named);
+  return named.length === 0 ? [] : uses;
+}
+
+export function namesData({ name }: DataUse): boolean {
+  return name !== noOthers.name;
+}
+
+/** Whether the list is empty or has an empty text. */
+export function replacesAll(uses: readonly DataUse[]): boolean {
+  return uses.length === 0 || !uses.every(namesData);
+}
+
+/** Whether a submission resolves `named` to `use`, now or at an earlier time. */
+export function isUseOf(use: DataUse, named: DataUse): boolean {
+  if (use.name !== named.name || use.path !== named.path) return false;
+  return named.version === undefined ? use.chosenBy === "newest" : use.version === named.version;
+}
+
+/** All that a command can notice of its data. Versions with equal files do not differ in it. */
+export function dataContents(uses: readonly DataUse[] | undefined): readonly string[] | undefined {
+  return uses?.map(({ path, tree }) => `${path}:${tree}`).toSorted();
 }
 
 export function referenceText({ name, version }: DataReference): string {
@@ -73,11 +113,13 @@ export function dataVariable({ path }: Pick<DataUse, "path">): string {
 
 /** The uses of `base`, with those of `own` in place of any that has the same path. */
 export function mergeData(
-  base: readonly DataUse[] = [],
-  own: readonly DataUse[] = [],
+  base: readonly DataUse[] | undefined,
+  own: readonly DataUse[] | undefined,
 ): { readonly data?: readonly DataUse[] } {
-  const kept = base.filter(({ path }) => own.every((use) => use.path !== path));
-  return kept.length + own.length === 0 ? {} : { data: [...kept, ...own] };
+  if (own === undefined) return base ? { data: base } : {};
+  if (base === undefined || replacesAll(own)) return { data: own };
+  const others = base.length === 0 ? [noOthers] : base;
+  return { data: [...others.filter(({ path }) => own.every((use) => use.path !== path)), ...own] };
 }
 
 /** Each use needs its own variable, and no link can be inside another. @throws FIELD_INVALID */

@@ -17,7 +17,8 @@ import { withImpliedGpu } from "../resources/gpu-options.ts";
 import type { ArraySpec } from "./array.ts";
 import { assertCheckpointFits } from "./checkpoint-option.ts";
 import type { CleanupRule, CleanupOf } from "./cleanup-rule.ts";
-import { assertUsesApart } from "./data-use.ts";
+import { assertDataFits } from "./data-option.ts";
+import { namesData } from "./data-use.ts";
 import type { Dependency } from "./dependency.ts";
 import { type FileReference, hasTimes, undated, type LocalDirectory } from "./file-reference.ts";
 import type { Needs } from "./needs.ts";
@@ -204,14 +205,15 @@ export type NamedHeader = {
  * drops the options that only switch off those of the type, such as an empty `outputs`.
  * @throws FIELD_INVALID
  */
-export function withOptionsApplied(given: TaskSpec): TaskSpec {
+export function withOptionsApplied(asked: TaskSpec): TaskSpec {
+  const given = asked.data ? { ...asked, data: asked.data.filter(namesData) } : asked;
   const spec = changeUserFields(withStreamOptions(withImpliedGpu(given)), {
     ...switchedOff(given),
     ...(given.notify?.to.length === 0 && { notify: null }),
     ...(given.outputs?.length === 0 && { outputs: null }),
   });
   assertCheckpointFits(spec);
-  if (spec.data) assertUsesApart(spec.data);
+  assertDataFits(spec);
   const { retries, retry, stdin, files, labels = {} } = spec;
   if (
     stdin !== undefined &&

@@ -2,6 +2,7 @@ import type { Rights, Person } from "../access/owner.ts";
 import type { Requirements } from "../features.ts";
 import type { TaskId } from "../ids.ts";
 import type { ArrayRequest } from "./array.ts";
+import type { DataUse } from "./data-use.ts";
 import type { DependencyRequest } from "./dependency.ts";
 import { type FileReference, type LocalDirectory } from "./file-reference.ts";
 import type { RetryPolicy } from "./spec.ts";
@@ -70,4 +71,6 @@ export interface CheckContext {
   readonly retry?: RetryPolicy;
   /** The account that will run its commands. Absent for the task user. */
   readonly runsAs?: string;
+  /** The versions of data sets that its run has already chosen. */
+  readonly pins?: readonly DataUse[];
 }

@@ -32,6 +32,10 @@ export function runLine(spec: TaskSpec, typeTags: readonly string[] = []): strin
   return [start, ...words, "--", word(command)].join(" ");
 }
 
+function dataFlags({ data = [] }: TaskSpec): readonly Flag[] {
+  return data.map((use) => ["--data", dataUseText(use)]);
+}
+
 function optionFlags(spec: TaskSpec): Readonly<Record<UserFieldName, readonly Flag[]>> {
   const { driver, image, onLost, ports = [], outputs = [], timeoutMs = 0 } = spec;
   const isImplied = driver === (image === undefined ? keeperDriverName : "container");
@@ -53,8 +57,8 @@ function optionFlags(spec: TaskSpec): Readonly<Record<UserFieldName, readonly Fl
     driverOptions: pairs("--driver-option", maskSecrets(spec.driverOptions ?? {})),
     ports: ports.map((port) => ["--expose", port]),
     cwd: [["--cwd", spec.here ? undefined : spec.cwd]],
+    data: dataFlags(spec),
     outputs: outputs.map((glob) => ["--output", glob]),
-    data: (spec.data ?? []).map((use) => ["--data", dataUseText(use)]),
     notify: spec.notify ? notifyFlags(spec.notify) : [],
     // The start of the line has these.
     tty: [],

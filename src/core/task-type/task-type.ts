@@ -4,7 +4,6 @@ import type { OomPolicy } from "../resources/oom-policy.ts";
 import type { Resources } from "../resources/resources.ts";
 import type { ArrayLimits, InlineItems, StepItems } from "../spec/array.ts";
 import type { CleanupRule } from "../spec/cleanup-rule.ts";
-import type { DataUse } from "../spec/data-use.ts";
 import type { StepCondition } from "../spec/dependency.ts";
 import type { NotifyRule } from "../spec/notify-rule.ts";
 import type { PoolRule } from "../spec/pool-rule.ts";
@@ -67,7 +66,6 @@ export interface TaskType
   readonly timeoutMs: number;
   readonly killGraceMs: number;
   readonly checkpointPaths?: readonly string[];
-  readonly data?: readonly DataUse[];
   /** Sorted and deduplicated. */
   readonly tags: readonly string[];
   readonly priority: number;
@@ -105,7 +103,7 @@ export interface TaskType
 }
 
 /** The keys of a step that replace those of the type that it runs. */
-export interface StepOverrides extends GpuOptions, Pick<UserFields, "cwd" | "labels"> {
+export interface StepOverrides extends GpuOptions, Pick<UserFields, "cwd" | "labels" | "data"> {
   readonly preemptible?: boolean;
   readonly timeoutMs?: number;
   readonly priority?: number;

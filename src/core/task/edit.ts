@@ -4,6 +4,7 @@ import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
 import { shortIdDigits, type TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
+import { mergeData } from "../spec/data-use.ts";
 import { type FileReference, undated, sealedEnvironmentOf } from "../spec/file-reference.ts";
 import { isGang } from "../spec/kinds.ts";
 import {
@@ -53,7 +54,8 @@ export interface TaskEdit extends UserFieldChanges {
  * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE, FIELD_INVALID if the edit conflicts with the spec
  */
 export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
-  const changed = changeUserFields(spec, edit);
+  const merged = edit.data && mergeData(spec.data, edit.data);
+  const changed = changeUserFields(spec, { ...edit, ...merged });
   if (canNeverStart(changed)) {
     throw new BlanketError(
       "FIELD_INVALID",

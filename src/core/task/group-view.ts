@@ -26,6 +26,8 @@ export interface GroupView extends GroupCounts {
   readonly pack?: PackSize;
   /** The variables that tell apart members with the same item, in any of its arrays. */
   readonly columns?: readonly string[];
+  /** The data sets of all steps of a workflow, each as `NAME@VERSION[:PATH]`. */
+  readonly data?: readonly string[];
   /** Set if the array is a gang. `hosts` is by rank, and is empty until its latest try starts. */
   readonly gang: { readonly tries: number; readonly hosts: readonly string[] } | null;
 }

@@ -3,6 +3,7 @@
 import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
 import { mergeResources } from "../resources/resources.ts";
+import { type DataUse, isUseOf, namesData } from "../spec/data-use.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import {
   pickUserFields,
@@ -17,14 +18,14 @@ import {
  */
 export function withNewDefaults(spec: TaskSpec, was: TaskSpec, now: TaskSpec): TaskSpec {
   const names = Object.keys(pickUserFields({ ...was, ...now })) as UserFieldName[];
-  const followed = names.filter((name) => sameData(spec[name], was[name]));
+  const followed = names.filter((name) => name !== "data" && sameData(spec[name], was[name]));
   const cleared = Object.fromEntries(followed.map((name) => [name, null]));
   const {
     cleanup: _cleanup,
     retention: _retention,
     optionalOutputs: _optional,
     ...own
-  } = changeUserFields(spec, { ...cleared, labels: null });
+  } = changeUserFields(spec, { ...cleared, labels: null, data: null });
   const { resources: _resources, ...rest } = own;
   const { retry, cleanup, retention, optionalOutputs } = now;
   return {
@@ -32,12 +33,26 @@ export function withNewDefaults(spec: TaskSpec, was: TaskSpec, now: TaskSpec): T
     ...pickUserFields(now, followed),
     ...mergeLabels(now.labels, differing(spec.labels, was.labels)),
     ...mergeResources(now.resources, differing(spec.resources, was.resources)),
+    ...withNewData(spec, was, now),
     tags: [...new Set([...spec.tags.filter((tag) => !was.tags.includes(tag)), ...now.tags])],
     retry,
     ...(cleanup && { cleanup }),
     ...(retention && { retention }),
     ...(optionalOutputs && { optionalOutputs }),
   };
+}
+
+/** A use that both files have keeps its version. Those that the new file adds have none yet. */
+function withNewData(spec: TaskSpec, was: TaskSpec, now: TaskSpec): Pick<TaskSpec, "data"> {
+  const dropped = usesOnlyIn(was, now);
+  const kept = spec.data?.filter((use) => !dropped.some((named) => isUseOf(use, named))) ?? [];
+  const added = usesOnlyIn(now, was).filter(({ path }) => kept.every((use) => use.path !== path));
+  const data = [...kept, ...added.filter(namesData)];
+  return data.length === 0 ? {} : { data };
+}
+
+function usesOnlyIn({ data = [] }: TaskSpec, other: TaskSpec): readonly DataUse[] {
+  return data.filter((use) => !other.data?.some((each) => sameData(use, each)));
 }
 
 function differing<Value>(

@@ -1,6 +1,7 @@
 import { personOf } from "../../core/access/person.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { dataFeature } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { typeMistakes } from "../../core/group/type-mistakes.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
@@ -21,8 +22,10 @@ import { describeNoChannel } from "../../core/notify/view.ts";
 import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { inputRulesOf } from "../../core/rights/restriction.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
+import { namesData, referenceText } from "../../core/spec/data-use.ts";
 import { featuresOfRetention } from "../../core/spec/retention.ts";
 import { isSubmittedType, authorOf } from "../../core/spec/submitted-file.ts";
+import { dataListsIn } from "../../core/task-type/data-lists.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
@@ -36,6 +39,7 @@ import { callNode } from "../membership/call-node.ts";
 import { channelNodes } from "../membership/channel-nodes.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
+import type { DataIndex } from "../replica/data-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import {
@@ -52,6 +56,7 @@ interface ApplyApiDeps extends TypeSchedulesDeps {
   readonly replica: Replica;
   readonly members: Members;
   readonly appliedHooks: AppliedHooks;
+  readonly dataIndex: DataIndex;
 }
 
 export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
@@ -87,7 +92,7 @@ async function applyType(
   const type = checkedType(deps, update, loaded);
   assertNoMistakes(deps, update, loaded);
   assertHookNamesFree(deps, type);
-  assertClusterSupports(deps, { requires: featuresOfRetention(type.retention) });
+  assertClusterSupports(deps, { requires: featuresOfKeys(type) });
   const silent = await assertNoClash(deps, loaded);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
@@ -127,6 +132,22 @@ async function applyType(
       ...(isSame(before) ? [] : runsOf(deps, name)),
     ],
   };
+}
+
+/** A node without one of these features would find the type invalid. */
+function featuresOfKeys(type: TaskType): readonly string[] {
+  const hasData = dataListsIn(type).length > 0;
+  return [...featuresOfRetention(type.retention), ...(hasData ? [dataFeature] : [])];
+}
+
+/** Not an error, because a setup may apply its types before it puts its data. */
+function unknownData({ dataIndex }: ApplyApiDeps, type: TaskType): readonly string[] {
+  const uses = dataListsIn(type).flat().filter(namesData);
+  const unknown = uses.filter((use) => dataIndex.find(use) === undefined).map(referenceText);
+  return [...new Set(unknown)].map(
+    (name) =>
+      `there is no data set ${name}, so the tasks of ${type.name} that read it cannot be submitted; see \`blanket data ls\``,
+  );
 }
 
 function withSource(type: StoredType, source: string | undefined): StoredType {
@@ -239,6 +260,7 @@ function warningsFor(deps: ApplyApiDeps, type: TaskType): readonly string[] {
       ? [`${options.name} does not run cluster types, because accept_cluster_types is false`]
       : []),
     ...(missing.length > 0 ? [describeMissingSecrets(name, missing)] : []),
+    ...unknownData(deps, type),
     ...unknownChannels(deps, type).map(describeNoChannel),
     ...(type.hooks ?? []).flatMap((hook) => {
       const problem = deps.appliedHooks.problemOf({ ...hook, type: name });

@@ -13,12 +13,13 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
+import type { ResolveDataDeps } from "../submission/resolve-data.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
 import { importTask } from "../tasks/import-task.ts";
 import { importUnfinished } from "../tasks/import-unfinished.ts";
 import { assertDeclared, isStrict } from "./input-rules.ts";
 
-interface ExportApiDeps extends ExportTasksDeps {
+interface ExportApiDeps extends ExportTasksDeps, ResolveDataDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;

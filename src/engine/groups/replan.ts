@@ -1,4 +1,5 @@
-import { checkedAs } from "../../core/access/person.ts";
+import { checkedAs, runsAs } from "../../core/access/person.ts";
+import { retriedData } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
 import { arrayPlan, variablePrefix } from "../../core/group/plan.ts";
@@ -30,6 +31,7 @@ import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import { checkedSpec, type CheckedSpecDeps } from "../submission/checked-spec.ts";
 import { itemVariables } from "../submission/plan-step.ts";
+import { resolveData } from "../submission/resolve-data.ts";
 import type { Editor } from "../tasks/edit.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { readItems } from "./read-items.ts";
@@ -56,7 +58,10 @@ export async function revisedSpec(
   const isOwnCommand = (spec.workflow ?? spec.step ?? spec.cleanupOf) === undefined;
   const type = isOwnCommand ? deps.ports.types.lookup(spec.type)?.type : undefined;
   const [base, changes] = type && !type.steps ? followingType(spec, type, edit) : [spec, edit];
-  return Object.keys(changes).length === 0 ? base : deps.editor.edited(base, changes);
+  const next = Object.keys(changes).length === 0 ? base : await deps.editor.edited(base, changes);
+  // A version may have been removed, or may no longer be shared.
+  await resolveData(deps, next.data ?? [], runsAs(next));
+  return next;
 }
 
 function assertKeepsPlan({ id }: TaskRecord, spec: TaskSpec, edit: TaskEdit): void {
@@ -74,8 +79,10 @@ async function replanned(
   deps: ReplanDeps,
   record: TaskRecord,
   before: TaskSpec,
-  edit: TaskEdit,
+  given: TaskEdit,
 ): Promise<TaskSpec> {
+  const { data, pins } = retriedData(before, await changedData(deps, before, given));
+  const edit = { ...given, data };
   const { type, submittedBy, array, after = [] } = before;
   const { tags = [], ...options } = before.workflow?.given ?? {};
   const edited = editSpec(
@@ -102,6 +109,7 @@ async function replanned(
     isSealed: sealed !== undefined,
     isScheduled: before.schedule !== undefined,
     stays: stays(before),
+    pins,
     ...checkedAs(before),
   });
   if (isSubmittedType(type) && planned.workflow === undefined) throw changesKind(type);
@@ -126,6 +134,10 @@ async function replanned(
   assertClusterSupports(deps, { requires: missingFeatures(next, before.requires) });
   assertPoolKnown(next, (pool) => deps.named.get("pool", pool));
   return next;
+}
+
+async function changedData(deps: ReplanDeps, spec: TaskSpec, { data }: TaskEdit) {
+  return data === undefined ? undefined : resolveData(deps, data ?? [], runsAs(spec));
 }
 
 /** An edit that clears every option of `spec`. */

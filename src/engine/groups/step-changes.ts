@@ -7,6 +7,7 @@ import { failedPositions } from "../../core/group/pack-tally.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { type Redo, runsAgain, type StepChange, withStaleSteps } from "../../core/group/rounds.ts";
 import { type TaskRecord, withSpec } from "../../core/record/record.ts";
+import { dataContents } from "../../core/spec/data-use.ts";
 import { undated } from "../../core/spec/file-reference.ts";
 import { isGroupFile } from "../../core/spec/group-files.ts";
 import { type Progress, type Tally, wholeRun } from "../../core/spec/progress.ts";
@@ -168,7 +169,10 @@ function inputOf(group: TaskSpec, { digest, declared }: PlanStep): string {
   const { environment, files, cwd, stdin, outputs, image } = group;
   const uploads = group.workflow ? [] : undated(files).filter((file) => !isGroupFile(file));
   const variables = accepted(declared ? { declared } : {}, environment);
-  return canonicalText({ variables, own: digest ?? { uploads, cwd, stdin, outputs, image } });
+  // An array of runs compares the data in each of their steps.
+  const data = group.workflow ? undefined : dataContents(group.data);
+  const own = digest ?? { uploads, cwd, stdin, outputs, image, data };
+  return canonicalText({ variables, own });
 }
 
 function withRedo(

@@ -1,5 +1,6 @@
 import type { Person } from "../../core/access/owner.ts";
 import { checkedAs } from "../../core/access/person.ts";
+import { withPins } from "../../core/data/pins.ts";
 import { pickTaskDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { untimedFeature } from "../../core/features.ts";
@@ -34,18 +35,27 @@ export type CheckedSpecDeps = CheckFileDeps & ResolveDataDeps;
 
 /** Like `specOfType`, and also resolves the data sets, checks the GPU options and applies `stays`. */
 export async function checkedSpec(...request: Parameters<typeof specOfType>): Promise<TaskSpec> {
-  const [deps, given, submittedBy, context, checkStep] = request;
-  const resolved = async <T extends Pick<TaskSpec, "data">>(task: T): Promise<T> =>
-    task.data ? { ...task, data: await resolveData(deps, task.data, context?.runsAs) } : task;
+  const [deps, given, submittedBy, context = {}, checkStep] = request;
   // First those of the submission, so that all steps of a run get the same versions.
-  const checked = await specOfType(deps, await resolved(given), submittedBy, context, checkStep);
+  const submission = await withVersions(deps, given, context);
+  const pins = withPins(context.pins ?? [], submission.data ?? []);
+  const inner = { ...context, ...(pins.length > 0 && { pins }) };
+  const checked = await specOfType(deps, submission, submittedBy, inner, checkStep);
   const spec = {
-    ...(await resolved(checked)),
+    ...(await withVersions(deps, checked, inner)),
     // A repeated key matches although there is a newer version by then.
     ...(given.data && given.key !== undefined && { givenHash: givenHash(deps.ports.hash, given) }),
   };
   assertGpuOptionsFit(deps, spec);
-  return context?.stays ? staying(spec) : spec;
+  return context.stays ? staying(spec) : spec;
+}
+
+async function withVersions<Task extends Pick<TaskSpec, "data">>(
+  deps: CheckedSpecDeps,
+  task: Task,
+  { runsAs, pins }: CheckContext,
+): Promise<Task> {
+  return task.data ? { ...task, data: await resolveData(deps, task.data, runsAs, pins) } : task;
 }
 
 /**

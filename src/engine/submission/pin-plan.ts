@@ -9,6 +9,7 @@ import { hasIndex, namesIndex } from "../../core/group/names-index.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { filesOfSteps, textOf } from "../../core/group/step-text.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { dataContents } from "../../core/spec/data-use.ts";
 import { type FileReference, formatFileList, undated } from "../../core/spec/file-reference.ts";
 import { isInputFile, planPath } from "../../core/spec/group-files.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
@@ -257,7 +258,7 @@ function definitionOf(
     secrets: type.secrets,
     image: imageFor(type, spec),
   };
-  return { ...own, files, command };
+  return { ...own, files, command, data: dataContents(spec.data) };
 }
 
 /** By the names that a user knows. */

@@ -65,17 +65,10 @@ export async function planStep(
   check: CheckStep,
 ): Promise<Pick<PlanStep, "spec" | "declared">> {
   const { work, creates, name, uses } = inRun.step;
-  const { deferred = [], within = [], runsAs, secrets } = run.context;
+  const { secrets } = run.context;
   const problems = secrets ? secretsAsText("it", variablesInKeys(inRun.step), secrets) : [];
   if (problems.length > 0) throw environmentError(problems);
-  const context = {
-    deferred: [...deferred, ...deferredIn(inRun)],
-    within: [...within, run.type.name],
-    ...(run.context.isSealed && { isSealed: true }),
-    ...(run.context.stays && { stays: true }),
-    ...(secrets && { secrets }),
-    ...(runsAs !== undefined && { runsAs }),
-  };
+  const context = contextOfStep(run, inRun);
   const own = creates === undefined ? {} : { creates };
   if (work.kind === "type") {
     const retry = work.overrides.retry ?? run.context.retry;
@@ -92,6 +85,19 @@ export async function planStep(
     ? asSensor(checked, work.type.retry)
     : withOuterRetry(run, checked, work.type);
   return { ...only, spec: { ...spec, ...own, environment: {}, step: name } };
+}
+
+function contextOfStep(run: Run, inRun: StepInRun): CheckContext {
+  const { deferred = [], within = [], runsAs, secrets, pins } = run.context;
+  return {
+    deferred: [...deferred, ...deferredIn(inRun)],
+    within: [...within, run.type.name],
+    ...(run.context.isSealed && { isSealed: true }),
+    ...(run.context.stays && { stays: true }),
+    ...(secrets && { secrets }),
+    ...(runsAs !== undefined && { runsAs }),
+    ...(pins && { pins }),
+  };
 }
 
 /** The variables whose values the node reads for the step's keys. */

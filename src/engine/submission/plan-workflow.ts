@@ -1,3 +1,4 @@
+import { allUsesOf, withPins } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature, packsFeature, preciseRetriesFeature } from "../../core/features.ts";
 import { nestingProblem } from "../../core/group/nesting.ts";
@@ -35,10 +36,13 @@ export async function planWorkflow(
   const numbers = new Map(steps.map(({ step }, number) => [step.name, number]));
   const checked: (readonly [StepInRun, PlanStep])[] = [];
   const nested = new Map<string, FileReference>();
+  let dataPins = run.context.pins ?? [];
   for (const inRun of steps) {
-    const planned = await planStep(run, inRun, check).catch((error: unknown) => {
+    const context = { ...run.context, pins: dataPins };
+    const planned = await planStep({ ...run, context }, inRun, check).catch((error: unknown) => {
       throw inStep(error, type, inRun.step);
     });
+    dataPins = withPins(dataPins, allUsesOf(planned.spec));
     for (const file of planned.spec.files.filter(isPlanFile)) nested.set(file.path, file);
     const links = linksOf(inRun.step, numbers);
     checked.push([inRun, { ...planned, ...links, spec: { ...planned.spec, files: [] } }]);
@@ -68,8 +72,10 @@ function featuresOf(plan: Plan): readonly string[] {
 }
 
 function dataOf(plan: Plan): { readonly data?: readonly DataUse[] } {
-  const uses = plan.flatMap(({ spec }) => [...(spec.data ?? []), ...(spec.workflow?.data ?? [])]);
-  const data = [...new Map(uses.map((use) => [dataUseText(use), use])).values()];
+  const uses = plan.flatMap(({ spec }) => allUsesOf(spec));
+  const data = [
+    ...new Map(uses.map((use) => [`${dataUseText(use)} ${use.chosenBy}`, use])).values(),
+  ];
   return data.length === 0 ? {} : { data };
 }
 

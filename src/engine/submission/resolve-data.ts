@@ -1,10 +1,16 @@
 // Gives a task the exact versions of its data sets.
 
 import { whyClosedTo } from "../../core/data/data-set.ts";
+import { pinned, withPins } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { namedId } from "../../core/named/named.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
-import { type DataReference, type DataUse, referenceText } from "../../core/spec/data-use.ts";
+import {
+  type DataReference,
+  type DataUse,
+  namesData,
+  referenceText,
+} from "../../core/spec/data-use.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
@@ -50,12 +56,18 @@ export async function refreshData(deps: ResolveDataDeps, reference: DataReferenc
  * For commands that run as the account `runsAs`, or else as the task user.
  * @throws DATA_UNKNOWN, SCOPE_EXCEEDED
  */
-export function resolveData(
+export async function resolveData(
   deps: ResolveDataDeps,
   uses: readonly DataUse[],
   runsAs: string | undefined,
+  pins: readonly DataUse[] = [],
 ): Promise<readonly DataUse[]> {
-  return Promise.all(uses.map((use) => resolveUse(deps, use, runsAs)));
+  const resolved: DataUse[] = [];
+  for (const use of uses) {
+    const wanted = pinned(use, withPins(pins, resolved));
+    resolved.push(namesData(use) ? await resolveUse(deps, wanted, runsAs) : use);
+  }
+  return resolved;
 }
 
 async function resolveUse(deps: ResolveDataDeps, use: DataUse, runsAs: string | undefined) {
@@ -66,7 +78,9 @@ async function resolveUse(deps: ResolveDataDeps, use: DataUse, runsAs: string | 
   const { version, tree } = found;
   const closed = whyClosedTo(runsAs, named.get("data-set", name), found);
   if (closed !== undefined) throw new BlanketError("SCOPE_EXCEEDED", closed, { private: true });
-  if (tree === (use.tree ?? tree)) return { name, version, path, tree };
+  const chosenBy = use.version === undefined ? "newest" : use.chosenBy;
+  if (tree === (use.tree ?? tree))
+    return { name, version, path, tree, ...(chosenBy && { chosenBy }) };
   const message = `${referenceText(use)} has other files in this cluster than the task had; choose a version with --data.`;
   throw new BlanketError("DATA_UNKNOWN", message, { name, version });
 }

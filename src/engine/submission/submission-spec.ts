@@ -216,7 +216,7 @@ function specFrom(
     ...pickUserFields(submission),
     ...mergeLabels(type.labels, submission.labels),
     ...mergeResources(type.resources, submission.resources),
-    ...mergeData(type.steps ? [] : type.data, submission.data),
+    ...mergeData(type.steps ? undefined : type.data, submission.data),
     ...(driver !== undefined && { driver }),
     retry: type.retry,
     ...(type.cleanup && { cleanup: { fromCheckpoint: type.cleanup.fromCheckpoint } }),

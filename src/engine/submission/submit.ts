@@ -1,4 +1,3 @@
-import { runsAs } from "../../core/access/person.ts";
 import { orderIn } from "../../core/cleanup/order.ts";
 import { driverFor } from "../../core/driver/accounts.ts";
 import { chooseDriver, tableOf } from "../../core/driver/choice.ts";
@@ -49,7 +48,6 @@ import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
-import { resolveData } from "./resolve-data.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
 import { assertAllTimeouts, underTimeoutMax } from "./timeout-max.ts";
@@ -115,7 +113,6 @@ export function createSubmitter(deps: SubmitterDeps): Submitter {
     async retry(original, copy, isFresh) {
       assertQueueNotFull(deps);
       assertClusterSupports(deps, copy);
-      await resolveData(deps, [...(copy.data ?? []), ...(copy.workflow?.data ?? [])], runsAs(copy));
       await fetchUploads(deps, original, copy.files);
       const checkpoint = isFresh ? undefined : await checkpointToResume(deps, original);
       const fresh = isFresh && isGroup(copy) && { freshIn: copy.progress?.plannedRound ?? 0 };

@@ -5,6 +5,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
 import { withPool, ruleOf } from "../../core/pool/membership.ts";
+import type { DataUse } from "../../core/spec/data-use.ts";
 import { secretUploadsOf } from "../../core/spec/file-reference.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
@@ -41,6 +42,9 @@ export async function checkEdited(
   spec: TaskSpec,
   edit: TaskEdit,
 ): Promise<void> {
+  // The task was not open when the edit was completed.
+  if (spec.data?.some(({ tree }) => tree === undefined))
+    throw new BlanketError("TASK_CHANGED", "the task changed while it was edited; try again.");
   if (edit.refiled) return checkRefiled(deps, spec);
   if (changesDriver(edit)) await assertDriversRunPerson(deps.ports, spec);
   if (changesVariables(edit) || changesDriver(edit)) await resubmitted(deps, spec);
@@ -107,8 +111,17 @@ async function withNewFile(
     defaultSpec(deps, old.type, spec),
     defaultSpec(deps, { ...type, priority }, spec),
   );
-  const kept = stays(before) ? staying(next) : next;
+  const data = await resolveNewData(deps, next);
+  const kept = { ...(stays(before) ? staying(next) : next), ...(data.length > 0 && { data }) };
   return withPool(kept, ruleOf(type), deps.ports.types.all);
+}
+
+/** The others may have been removed, which matters only if the edit keeps them. */
+async function resolveNewData(deps: CheckEditDeps, spec: TaskSpec): Promise<readonly DataUse[]> {
+  const { data = [] } = spec;
+  const added = data.filter(({ tree }) => tree === undefined);
+  const kept = data.filter((use) => !added.includes(use));
+  return [...kept, ...(await resolveData(deps, added, runsAs(spec)))];
 }
 
 /** Adds the driver that a submission with the edited options would get. */
@@ -147,7 +160,9 @@ function resubmitted(
     ...after.map(({ name }) => variablePrefix(name)),
     ...(member ? itemVariables : []),
   ];
-  const submission = { type, environment, tags, files, ...pickTaskDriver(spec), ...options };
+  const own = { type, environment, tags, files, ...pickTaskDriver(spec), ...options };
+  // The task keeps its own data, which `editSpec` checks.
+  const submission = { ...own, data: [] };
   return specOfType(deps, submission, submittedBy, {
     deferred,
     ...checkedAs(spec),

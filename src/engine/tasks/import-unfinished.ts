@@ -1,3 +1,5 @@
+import { runsAs } from "../../core/access/person.ts";
+import { allUsesOf } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId, idOfKey, type TaskId } from "../../core/ids.ts";
 import { type TaskRecord, startingFiles } from "../../core/record/record.ts";
@@ -8,14 +10,12 @@ import type { TaskSpec } from "../../core/spec/spec.ts";
 import { importObstacle } from "../../core/task/exported-task.ts";
 import type { ImportedUpload } from "../../ports/control/export-import.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
-import type { Members } from "../membership/members.ts";
+import { resolveData, type ResolveDataDeps } from "../submission/resolve-data.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import { assertQueueNotFull } from "../submission/submit.ts";
 import { findRecord, knownRecord, type ImportResult, type ImportTaskDeps } from "./import-task.ts";
 
-interface ImportUnfinishedDeps extends ImportTaskDeps {
-  readonly members: Members;
-}
+type ImportUnfinishedDeps = ImportTaskDeps & ResolveDataDeps;
 
 /** A task without an idempotency key gets this prefix and its old id as its key. */
 const keyPrefix = "import:";
@@ -43,6 +43,8 @@ export async function importUnfinished(
   assertQueueNotFull(deps);
   assertClusterSupports(deps, spec);
   assertSpecSize(spec);
+  // Otherwise it would wait for files that no node here has.
+  await resolveData(deps, allUsesOf(spec), runsAs(spec));
   await storeUploads(deps, startingFiles(record), uploads);
   const checkpoint = record.checkpoint && passedOn(withoutPrevious(record.checkpoint));
   const result = await deps.keyedSubmitter.submitPaused(id, spec, checkpoint);

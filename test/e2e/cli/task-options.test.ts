@@ -112,8 +112,9 @@ describe("every field that REST takes has a flag", () => {
   it("and this test knows all of them", () => {
     // The type is an argument. Keys, secrets, files, dependencies and arrays have their own tests.
     const others = ["type", "key", "secrets", "files", "uploads", ...groupFieldNames];
-    // So do -i, --here and -d, in test/e2e/streams. The other three have the next test.
+    // So do -i, --here and -d, in test/e2e/streams. The others have the next tests.
     others.push("interactive", "here", "sealedEnvironment", "tty", "ports", "checkpointPaths");
+    others.push("data");
     for (const { properties } of [SubmitBody, EditBody]) {
       const names = Object.keys(properties).filter((name) => !others.includes(name));
       expect(names.toSorted()).toEqual(Object.keys(fields).toSorted());
@@ -128,6 +129,21 @@ describe("every field that REST takes has a flag", () => {
     expect(task.checkpointPaths).toEqual(["ckpt/", "*.{pt,json}"]);
     const edited = await taskOf("edit", id, "--json", "--expose", "", "--checkpoint", "");
     expect(edited).toMatchObject({ tty: true, ports: [], requires: ["drivers", "streams"] });
+  });
+
+  it("also data sets, in run, edit, show and schedules", async () => {
+    await cli.blanket("data", "put", "cats", import.meta.filename);
+    const { id } = await taskOf("run", "--json", "--in", "1h", "--data", "cats", "--", "true");
+    await cli.blanket("edit", id, "--data", "cats:pets");
+    expect((await cli.blanket("show", id)).out).toMatch(/^data +cats@1, cats@1:pets$/m);
+    expect(await taskOf("edit", id, "--json", "--data", "")).toMatchObject({ data: [] });
+    await cli.blanket("schedule", "add", "feed", "@yearly", "--data", "cats", "--", "true");
+    await cli.blanket("schedule", "edit", "feed", "--data", "cats@1:pets");
+    expect((await cli.blanket("schedule", "show", "feed")).out).toMatch(
+      /^data +cats, cats@1:pets$/m,
+    );
+    const mistaken = await cli.blanket("run", "--data", "./images", "--", "true");
+    expect(mistaken.err).toContain("blanket data put");
   });
 
   it("in run", async () => {

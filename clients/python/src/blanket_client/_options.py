@@ -54,6 +54,7 @@ class CallOptions(TypedDict, total=False):
     timeout: Duration | None
     kill_grace: Duration | None
     checkpoint_paths: LocalPath | Sequence[LocalPath] | None
+    data: str | Sequence[str] | None
     retries: int | None
     not_before: Time | None
     expires: Time | None
@@ -177,8 +178,9 @@ def fields_of(options: Mapping[str, Any]) -> Json:
     for name in ("cpus", "memory", "gpus", "pids"):
         if name in fields:
             fields.setdefault("resources", {})[name] = fields.pop(name)
-    if isinstance(fields.get("checkpointPaths"), str):
-        fields["checkpointPaths"] = [fields["checkpointPaths"]]
+    for name in ("checkpointPaths", "data"):
+        if isinstance(fields.get(name), str):
+            fields[name] = [fields[name]]
     if isinstance(secrets := fields.get("secrets"), str | list):
         names = [secrets] if isinstance(secrets, str) else secrets
         fields["secrets"] = {name: _secret_value(name) for name in map(str, names)}

@@ -13,6 +13,7 @@ import {
   isPassed,
 } from "../../../core/rights/restriction.ts";
 import { driverWithin } from "../../../core/rights/rights.ts";
+import { isUseOf } from "../../../core/spec/data-use.ts";
 import { type FileReference, secretNamesOf } from "../../../core/spec/file-reference.ts";
 import { uploadsOf } from "../../../core/spec/group-files.ts";
 import type { NotifyRule } from "../../../core/spec/notify-rule.ts";
@@ -76,7 +77,7 @@ async function assertEditAllowed(deps: RestrictedInputDeps, rules: InputRules, e
 /** A spec also has the options that came from its type. */
 async function assertSpecAllowed(deps: RestrictedInputDeps, rules: InputRules, spec: TaskSpec) {
   const files = uploadsOf(spec);
-  const { driver, resources, notify, ...options } = withoutFixed(rules, spec);
+  const { driver, resources, notify, data: _data, ...options } = withoutFixed(rules, spec);
   // A terminal and ports need the keeper.
   const implied = rules.driver ?? ((spec.tty ?? spec.ports) ? keeperDriverName : undefined);
   const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
@@ -85,6 +86,7 @@ async function assertSpecAllowed(deps: RestrictedInputDeps, rules: InputRules, s
     ...(driver !== undefined && driver !== driverWithin(spec.rights, implied) && { driver }),
     ...(notify && !isDefaultRule(deps, rules, notify) && { notify }),
     ...(chosen && { resources: chosen }),
+    ...chosenData(rules, spec),
     secrets: Object.fromEntries(secretNamesOf(spec).map((name) => [name, ""])),
     files,
   });
@@ -105,6 +107,15 @@ function withoutFixed({ fixed = {} }: InputRules, spec: TaskSpec): TaskSpec {
     sameData(value, spec[name as UserFieldName]),
   );
   return changeUserFields(spec, Object.fromEntries(kept.map(([name]) => [name, null])));
+}
+
+/** The uses that do not come from the task's type, or from the files of its steps. */
+function chosenData({ fixed }: InputRules, spec: TaskSpec): Pick<TaskSpec, "data"> {
+  const data = [
+    ...(spec.data ?? []).filter((use) => !fixed?.data?.some((named) => isUseOf(use, named))),
+    ...(spec.workflow?.data ?? []).filter(({ chosenBy }) => chosenBy === "retry"),
+  ];
+  return data.length === 0 ? {} : { data };
 }
 
 /** A directory that is uploaded as `.` can contain a file that the token may not upload alone. */

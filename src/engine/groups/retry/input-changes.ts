@@ -11,6 +11,7 @@ import type { InputChange, StepRetryView } from "../../../core/group/view.ts";
 import { limits } from "../../../core/limits.ts";
 import { outputMatcher } from "../../../core/output/select.ts";
 import type { TaskRecord } from "../../../core/record/record.ts";
+import { dataContents } from "../../../core/spec/data-use.ts";
 import { type FileReference, undated } from "../../../core/spec/file-reference.ts";
 import type { TaskSpec } from "../../../core/spec/spec.ts";
 import { filled } from "../../../core/task-type/step-controls.ts";
@@ -236,6 +237,8 @@ function itemChanges(
 /** The nested run decides which of its steps they affect. */
 function nestedChanges({ step, before }: Pair, files: readonly string[]): readonly InputChange[] {
   if (before.spec.workflow?.digest === step.spec.workflow?.digest) return [];
+  const [was, now] = [before, step].map(({ spec }) => dataContents(spec.workflow?.data));
+  if (!sameData(was, now)) return named("key", ["data"]);
   return files.length > 0 && !step.uses ? named("file", files) : named("key", ["type"]);
 }
 

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { tarOf } from "../../../../src/archive/pack.ts";
 import { restrictedFields } from "../../../../src/core/rights/restriction.ts";
 import type { UserFields } from "../../../../src/core/spec/user-fields.ts";
+import { putData } from "../../../support/data-sets.ts";
 import { after, range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 const own = `allow_uploads = ["data", "inputs", "items.csv", ".blanket", "blanket.output"]
@@ -36,6 +37,7 @@ async function start(more: Record<string, string> = {}) {
     capacity: { amounts: { cpus: 8_000 }, gpus: [] },
   });
   for (const [name, toml] of Object.entries({ ...types, ...more })) await cluster.apply(name, toml);
+  await cluster.at((control) => putData(control, "cats", { a: "" }));
   cluster.script["own"] = { result: "OWN_TAG=1\nTAG=1" };
   cluster.script["hidden"] = { files: { out: "private" } };
   const visible = ["render", "flow", "outer", ...Object.keys(more).filter((n) => n !== "inner")];
@@ -79,6 +81,7 @@ const fields: Record<keyof UserFields, unknown> = {
   resources: { cpus: 2_000 },
   killGraceMs: 120_000,
   checkpointPaths: ["ckpt"],
+  data: [{ name: "cats", path: "cats" }],
   oomPolicy: "continue",
   gpuMemory: 20e9,
   gpuModel: ["h100"],

@@ -12,6 +12,7 @@ import { userFieldViewNames } from "../../../../src/core/spec/user-fields.ts";
 import { runLine } from "../../../../src/core/stream/run-line.ts";
 import { assertOthersMayEdit } from "../../../../src/core/task/sealed-environment.ts";
 import { refusedIfRestricted } from "../../../../src/web/task-form/restricted.ts";
+import { putData } from "../../../support/data-sets.ts";
 import { range, startGroupCluster } from "../../../support/group-cluster.ts";
 
 // Each value is the same in a request, in a file and in a task's view.
@@ -29,6 +30,7 @@ const ofCommand = {
   tty: true,
   ports: ["web"],
   outputs: ["out"],
+  data: ["cats@1:set"],
   resources: { cpus: 2 },
   oomPolicy: "continue",
   gpuMemory: 20e9,
@@ -86,6 +88,7 @@ describe("every option", () => {
       },
     );
     await apply("db", 'command = "a"\nconcurrency.limit = 9');
+    await at((control) => putData(control, "cats", { a: "" }));
     const files = [await upload("in.txt", "text")];
     const given = { ...parseUserFields({ ...samples, ...times }), files };
     const noTimes = { notBefore: null, expires: null };

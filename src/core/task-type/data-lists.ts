@@ -1,0 +1,11 @@
+import type { DataUse } from "../spec/data-use.ts";
+import type { TaskType } from "./task-type.ts";
+
+/** The value of each key `data` in the type's file. */
+export function dataListsIn(type: TaskType): readonly (readonly DataUse[])[] {
+  const steps = (type.steps ?? []).map(({ work }) =>
+    work.kind === "inline" ? work.type : work.overrides,
+  );
+  const tasks = (type.schedules ?? []).map(({ definition }) => definition.task);
+  return [type, ...steps, ...tasks].flatMap(({ data }) => (data ? [data] : []));
+}
