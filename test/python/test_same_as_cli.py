@@ -106,12 +106,15 @@ def test_upload(case, client, caplog, monkeypatch, tmp_path):
         monkeypatch.setenv(name, value)
     if case.get("without_git"):
         monkeypatch.setenv("PATH", str(tmp_path))
+    if "data" in case:
+        client.put_data("cats", "a")
     words = [word.partition(":") for word in case.get("files", ["."])]
     options = {
         "files": {path: to or path for path, _, to in words},
         "gitignore": case.get("gitignore"),
         "checkpoint_paths": case.get("checkpoints"),
         "outputs": case.get("outputs"),
+        "data": case.get("data"),
     }
     if case.get("refused"):
         with pytest.raises(BlanketError) as refusal:

@@ -16,7 +16,7 @@ interface Sized {
 /** Suggests a data set for the largest upload, if it is too large to be code. */
 export function dataHint({ files, trees, declared }: Sources): string | undefined {
   // With a placeholder in `uses`, each member of a step gets only its own files.
-  if (declared.some((pattern) => pattern.includes("{{"))) return undefined;
+  if (declared.patterns.some((pattern) => pattern.includes("{{"))) return undefined;
   // The CLI itself writes the undated files, for `--stdin` and `--each`.
   const named = files.filter(({ isUndated }) => !isUndated);
   const large = largest([

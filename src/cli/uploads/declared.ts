@@ -4,6 +4,7 @@ import type { Client } from "../../client/client.ts";
 import { type Declaring, declaredPaths } from "../../client/uploads/declared.ts";
 import { parseToml } from "../../config/parse-toml.ts";
 import { undefinedIf } from "../../core/errors.ts";
+import type { Declared } from "../../core/output/declared-paths.ts";
 import { isSubmittedType, submittedFilePath } from "../../core/spec/submitted-file.ts";
 import { resolveId } from "../actions/task-ids.ts";
 
@@ -12,7 +13,7 @@ export async function declaredByRetried(
   client: Client,
   words: readonly string[],
   changes: Declaring,
-): Promise<readonly string[]> {
+): Promise<Declared> {
   const tasks = [changes];
   const files: unknown[] = [];
   for (const word of words.filter((one) => one !== "all" && one !== "-")) {

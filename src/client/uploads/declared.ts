@@ -2,6 +2,8 @@
 
 import { undefinedIf } from "../../core/errors.ts";
 import {
+  dataPathsOf,
+  type Declared,
   declaredByTask,
   declaredByType,
   type DeclaringFields,
@@ -16,8 +18,8 @@ export async function declaredPaths(
   findType: (name: string) => Promise<unknown>,
   tasks: readonly Declaring[],
   files: readonly unknown[] = [],
-): Promise<readonly string[]> {
-  const patterns = [...tasks.flatMap(declaredByTask), ...files.flatMap(declaredByType)];
+): Promise<Declared> {
+  const tables = [...files];
   const names = new Set([
     ...tasks.flatMap(({ type }) => type ?? []),
     ...files.flatMap(typesOfSteps),
@@ -26,8 +28,9 @@ export async function declaredPaths(
     if (isSubmittedType(name)) continue;
     // The submission explains an unknown type. A restricted token may not see a step's.
     const type = await findType(name).catch(undefinedIf("TYPE_NOT_FOUND", "SCOPE_EXCEEDED"));
-    patterns.push(...declaredByType(type));
+    tables.push(type);
     for (const inner of typesOfSteps(type)) names.add(inner);
   }
-  return [...new Set(patterns)];
+  const patterns = [...tasks.flatMap(declaredByTask), ...tables.flatMap(declaredByType)];
+  return { patterns: [...new Set(patterns)], dataPaths: dataPathsOf(tasks, tables) };
 }

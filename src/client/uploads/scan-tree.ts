@@ -17,7 +17,7 @@ import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hasRawBytes, shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
-import { declaredMatcher } from "../../core/output/declared-paths.ts";
+import { type Declared, declaredMatcher } from "../../core/output/declared-paths.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { isReservedPath } from "../../core/output/upload-path.ts";
 import { firstNames } from "../../present/count.ts";
@@ -62,8 +62,8 @@ export interface ScanOptions extends Pick<Observer, "onNotice"> {
   readonly destination?: string;
   /** The paths of all uploads in the task's directory. Each replaces a link at its path. */
   readonly replaced?: ReadonlySet<string>;
-  /** The patterns of the paths that the task names, in the task's directory. */
-  readonly declared?: readonly string[];
+  /** The paths that the task names, in the task's directory. */
+  readonly declared?: Declared;
 }
 
 export interface ScannedTree {
@@ -102,7 +102,7 @@ interface Problem {
  */
 export function scanTree(root: string, options: ScanOptions): ScannedTree {
   const realRoot = realPathOf(root);
-  const isDeclared = declaredMatcher(options.declared ?? []);
+  const isDeclared = declaredMatcher(options.declared?.patterns ?? []);
   const scan: Scan = {
     ...options,
     root,
@@ -163,10 +163,9 @@ function scanEntry(scan: Scan, path: string, scope: Scope, verdict: Verdict): vo
   const place = hasRawBytes(local) ? bytesOf(local) : local;
   const stats = lstatSync(place);
   if (!stats.isDirectory() && scan.isDownloaded?.(path, stats)) return;
-  if (scan.isAtTop && isReservedPath(path)) {
-    scan.skipped.push(`${local}, because Blanket uses that name in the task's directory`);
-  } else if (scan.results !== undefined && join(scan.realRoot, path) === scan.results) {
-    scan.skipped.push(`${local}, because it holds the results of an earlier --get`);
+  const reason = whySkipped(scan, path);
+  if (reason !== undefined) {
+    scan.skipped.push(`${local}, because ${reason}`);
   } else if (stats.isDirectory()) {
     scanSubdirectory(scan, path, stats, () => scanDirectory(scan, `${path}/`, scope, verdict));
   } else if (stats.isSymbolicLink()) {
@@ -178,6 +177,16 @@ function scanEntry(scan: Scan, path: string, scope: Scope, verdict: Verdict): vo
     const kind = stats.isSocket() ? "socket" : stats.isFIFO() ? "named pipe" : "device";
     scan.problems.push({ path, why: `a ${kind}` });
   }
+}
+
+function whySkipped(scan: Scan, path: string): string | undefined {
+  const { isAtTop, results, realRoot, destination = ".", declared } = scan;
+  if (isAtTop && isReservedPath(path)) return "Blanket uses that name in the task's directory";
+  if (results !== undefined && join(realRoot, path) === results)
+    return "it holds the results of an earlier --get";
+  if (declared?.dataPaths.some((link) => link === posix.join(destination, path)))
+    return "the task has a data set at that path";
+  return undefined;
 }
 
 /** A function of its own, so that the entry's closure does not keep the whole `Stats` alive. */

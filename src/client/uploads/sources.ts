@@ -6,6 +6,7 @@ import { localAccessOf } from "../../archive/local-script.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import type { Declared } from "../../core/output/declared-paths.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
 import { createUploadPaths } from "../../core/output/upload-path.ts";
 import type { LeftOut } from "../../present/left-out.ts";
@@ -40,8 +41,7 @@ export interface Sources {
     readonly lacksGet?: boolean;
     readonly leftOut: readonly LeftOut[];
   })[];
-  /** The patterns of the paths that the task names. */
-  readonly declared: readonly string[];
+  readonly declared: Declared;
 }
 
 /** One blob to hash and send: a single file, or a part of a tree. */
@@ -60,8 +60,8 @@ export interface SourceOptions extends Observer {
   readonly get?: string | undefined;
   /** Whether to leave out what Git ignores. By default, only in `.` and in a repository. */
   readonly gitignore?: boolean | undefined;
-  /** Finds the patterns of the paths that the task names. Git's patterns do not apply to those. */
-  readonly declared?: (() => Promise<readonly string[]>) | undefined;
+  /** Finds the paths that the task names, which decide what a directory's upload has. */
+  readonly declared?: (() => Promise<Declared>) | undefined;
   /** The shell command that the files are for. */
   readonly command?: string | undefined;
   /** Is told what will be sent, and when its listing began, in Unix milliseconds. */
@@ -127,7 +127,8 @@ export async function readSources(
 
 /** Finding them may take a request, which single files do not need. */
 async function declaredFor(given: readonly UploadFile[], find: SourceOptions["declared"]) {
-  return find && given.some(({ path }) => statOf(path).isDirectory()) ? find() : [];
+  const hasTree = given.some(({ path }) => statOf(path).isDirectory());
+  return find && hasTree ? find() : { patterns: [], dataPaths: [] };
 }
 
 function checkLineEndings({ files, trees }: Sources, { command, onNotice }: SourceOptions): void {

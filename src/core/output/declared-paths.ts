@@ -1,13 +1,27 @@
 // The paths that a task says it reads. An upload sends them although Git ignores them. Outputs are
 // not among them, because an old one would pass for the task's own. Python's `_declared.py` follows
-// this file. @see docs/files-reference.md#ignored-files
+// this file. It also has the paths of the task's data sets, which an upload leaves out.
+// @see docs/files-reference.md#ignored-files
 
+import { dataPathIn } from "../spec/data-use.ts";
 import { outputMatcher, outputSearcher } from "./select.ts";
 
 /** The fields of a submission, an edit or a task. */
 export interface DeclaringFields {
   readonly checkpointPaths?: readonly string[] | null | undefined;
   readonly stdin?: string | null | undefined;
+  readonly data?: readonly string[] | null | undefined;
+  readonly cwd?: string | null | undefined;
+  readonly here?: boolean | null | undefined;
+  /** In the view of a workflow run, `data` lacks that of the steps. */
+  readonly group?: object | null | undefined;
+}
+
+export interface Declared {
+  /** The patterns of the paths that the task reads. */
+  readonly patterns: readonly string[];
+  /** The paths at which it gets a link to a data set. */
+  readonly dataPaths: readonly string[];
 }
 
 export function declaredByTask({ checkpointPaths, stdin }: DeclaringFields): string[] {
@@ -21,6 +35,24 @@ export function declaredByType(table: unknown): string[] {
     const items = step === undefined ? [file, files] : [];
     return naming(keys["checkpoint_paths"], [keys["uses"], ...items]);
   });
+}
+
+/** `tables` has the keys of the tasks' types, and of the types that their steps run. */
+export function dataPathsOf(tasks: readonly DeclaringFields[], tables: readonly unknown[]) {
+  if (tasks.some(({ cwd, here }) => cwd || here)) return [];
+  const dropsOthers = tasks.some(
+    ({ data, group }) => data?.includes("") || (data?.length === 0 && !group),
+  );
+  const withLinks = tables.filter((table) => tableOf(table)["cwd"] === undefined);
+  // A step with `uses` gets only the uploads that it names.
+  const ofTypes = withLinks
+    .flatMap((table) => [tableOf(table), ...stepsOf(table)])
+    .filter((keys) => (keys["cwd"] ?? keys["uses"]) === undefined);
+  const lists = [
+    ...tasks.map(({ data }) => data),
+    ...(dropsOthers ? [] : ofTypes.map((keys) => keys["data"])),
+  ];
+  return textsIn(lists).map(dataPathIn);
 }
 
 /** The stored types that the steps of a type's file run. */

@@ -20,6 +20,8 @@ needs("git");
 let node;
 beforeAll(async () => {
   node = await startTestNode();
+  const env = { ...process.env, BLANKET_URL: node.url };
+  execFileSync(launcher, ["data", "put", "cats", import.meta.filename], { env, stdio: "pipe" });
 });
 afterAll(() => node.dispose());
 
@@ -35,23 +37,24 @@ const program = `
   client.close();`;
 
 const clients = {
-  CLI: ({ files, gitignore, checkpoints = [], outputs = [] }) => [
+  CLI: ({ files, gitignore, checkpoints = [], outputs = [], data = [] }) => [
     launcher,
     "run",
     ...files.flatMap((path) => ["-f", path]),
     ...(gitignore === undefined ? [] : [gitignore ? "--gitignore" : "--no-gitignore"]),
     ...checkpoints.flatMap((path) => ["--checkpoint", path]),
     ...outputs.flatMap((path) => ["--output", path]),
+    ...data.flatMap((use) => ["--data", use]),
     "--follow",
     "--",
     list,
   ],
-  JavaScript: ({ files, gitignore, checkpoints, outputs }) => [
+  JavaScript: ({ files, gitignore, checkpoints, outputs, data }) => [
     process.execPath,
     "--input-type=module",
     "--eval",
     program,
-    JSON.stringify([list, files, gitignore, { checkpointPaths: checkpoints, outputs }]),
+    JSON.stringify([list, files, gitignore, { checkpointPaths: checkpoints, outputs, data }]),
   ],
 };
 
@@ -112,6 +115,16 @@ test("edit, retry and schedules send the checkpoint that the task declares", asy
   await blanket("schedule add training @daily --checkpoint ckpt -f .", "cat ckpt");
   expect((await blanket("schedule edit training -f .")).err).not.toContain("not sending");
   expect((await blanket("schedule run training --follow")).out).toContain("retried");
+});
+
+test("an upload leaves out the data that a type names, but not beside --cwd or --data ''", async () => {
+  const { blanket } = await createProject(node.url, {
+    "job.toml": 'steps.a = { command = "true", data = ["cats"] }',
+    "cats/local": "",
+  });
+  const told = async (flags) => (await blanket(`submit ./job.toml -f . --dry-run ${flags}`)).err;
+  expect(await told("--name a")).toContain("not sending cats, because");
+  for (const flags of ["--cwd /tmp", "--data="]) expect(await told(flags)).not.toContain("cats");
 });
 
 test("an old output that Git ignores does not stand in for a new one", async () => {

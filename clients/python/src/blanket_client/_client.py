@@ -15,7 +15,7 @@ from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
 from ._data_get import save_version
 from ._data_put import Source, put_files, put_results, route_of
-from ._declared import declared_paths
+from ._declared import Declared, declared_paths
 from ._errors import BlanketError, Json, log, refusal
 from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask
 from ._options import TaskOptions, fields_of, with_caller, word_of
@@ -118,7 +118,7 @@ class Client(Session):
         fields = with_caller(fields_of({"type": name, **options}))
         started_at = time.time_ns() // 1_000_000
 
-        def find_declared() -> list[str]:
+        def find_declared() -> Declared:
             return declared_paths(self.request, fields, read_keys(type) if own else None)
 
         command = str((fields.get("environment") or {}).get("DEFAULT_COMMAND", ""))

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Iterable, Sequence
 from fnmatch import fnmatchcase
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
 from ._errors import BlanketError, Json
@@ -11,14 +11,22 @@ from ._errors import BlanketError, Json
 ALTERNATIVES = re.compile(r"\{([^{}]*,[^{}]*)\}")
 
 
-def declared_paths(request: Callable[[str, str], Any], task: Json, file: Any = None) -> list[str]:
+class Declared(NamedTuple):
+    # The patterns of the paths that the task reads.
+    patterns: Sequence[str] = ()
+    # The paths at which it gets a link to a data set.
+    data_paths: Sequence[str] = ()
+
+
+def declared_paths(request: Callable[[str, str], Any], task: Json, file: Any = None) -> Declared:
     """`task` has the fields of a submission, and `file` the keys of a submitted file."""
     patterns = _naming(task.get("checkpointPaths"), [task.get("stdin")])
     names = [] if "/" in task["type"] else [task["type"]]
+    tables: list[Json] = []
 
     def add(table: Any) -> None:
-        steps = map(_table, _table(_table(table).get("steps")).values())
-        for keys in [_table(table), *steps]:
+        tables.append(_table(table))
+        for keys in _with_steps(_table(table)):
             each = _table(keys.get("each"))
             paths = [keys.get("uses")]
             paths += [] if "step" in each else [each.get("file"), each.get("files")]
@@ -33,7 +41,29 @@ def declared_paths(request: Callable[[str, str], Any], task: Json, file: Any = N
             # The submission explains an unknown type. A restricted token may not see a step's.
             if error.code not in ("TYPE_NOT_FOUND", "SCOPE_EXCEEDED"):
                 raise
-    return patterns
+    return Declared(patterns, _data_paths(task, tables))
+
+
+def _with_steps(table: Json) -> list[Json]:
+    return [table, *map(_table, _table(table.get("steps")).values())]
+
+
+def _data_paths(task: Json, tables: Iterable[Json]) -> list[str]:
+    if task.get("cwd") or task.get("here"):
+        return []
+    uses = _texts([task.get("data")])
+    drops_others = "" in uses or (not uses and task.get("data") is not None)
+    for table in [] if drops_others else tables:
+        if "cwd" not in table:
+            # A step with `uses` gets only the uploads that it names.
+            linked = [one for one in _with_steps(table) if not {"cwd", "uses"} & one.keys()]
+            uses += _texts(one.get("data") for one in linked)
+    return [_data_path_in(use) for use in uses]
+
+
+def _data_path_in(use: str) -> str:
+    reference, colon, path = use.partition(":")
+    return path.removeprefix("./").removesuffix("/") if colon else reference.partition("@")[0]
 
 
 def _naming(checkpoints: Any, others: Iterable[Any]) -> list[str]:

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from ._blobs import Blob, blob_of, read_unchanged
-from ._declared import is_declared
+from ._declared import Declared, is_declared
 from ._errors import BlanketError, Json, log
 from ._hash_cache import cached
 from ._ignore import Rule
@@ -125,14 +125,14 @@ def uploads_of(
     undated: Sequence[Source] = (),
     gitignore: bool | None = None,
     current: str = ".",
-    find_declared: Callable[[], Sequence[str]] = list,
+    find_declared: Callable[[], Declared] = Declared,
     command: str = "",
 ) -> list[Upload]:
     """`undated` are modules, which need their built files. `current` is the user's directory."""
     sources = [*dated, *undated]
     trees = [source for source in sources if os.path.isdir(source[0])]
     singles = [_file_upload(*source) for source in sources if source not in trees]
-    declared = find_declared() if any(tree in dated for tree in trees) else []
+    declared = find_declared() if any(tree in dated for tree in trees) else Declared()
     scans = []
     for root, path in trees:
         taken = {Path(other) for _, other in sources}
@@ -256,8 +256,7 @@ class Scan:
     taken: Container[Path] = ()
     gitignore: bool | None = None
     current: str = "."
-    # The patterns of the paths that the task names.
-    declared: Sequence[str] = ()
+    declared: Declared = field(default_factory=Declared)
     left_out: list[LeftOut] = field(default_factory=list)
     entries: list[Entry] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
@@ -325,7 +324,7 @@ class Scan:
         if self.destination == "." and path.lower() in RESERVED:
             return True
         if verdict == "ignored" and (
-            is_declared(self.declared, posixpath.join(self.destination, path))
+            is_declared(self.declared.patterns, posixpath.join(self.destination, path))
             or self._record.has_result(path)
             or (path.endswith("/") and scope.has_wanted_in(path))
         ):
@@ -337,6 +336,9 @@ class Scan:
         seen = os.lstat(local)
         if self.destination == "." and path.lower() in RESERVED:
             log.warning("leaving out %s, because Blanket uses that name", local)
+        elif posixpath.join(self.destination, path).removeprefix("./") in self.declared.data_paths:
+            shown = os.path.normpath(local)
+            log.warning("leaving out %s, because the task has a data set at that path", shown)
         elif stat.S_ISDIR(seen.st_mode):
             entries, problems = len(self.entries), len(self.problems)
             self.entries.append(Entry(path, seen))

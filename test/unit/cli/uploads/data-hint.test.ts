@@ -38,7 +38,10 @@ it.each([
   ["model", true],
   ["{{.reads}}", false],
 ])("a step that uses %s gets a hint: %s", async (path, isHinted) => {
-  const declared = async () => declaredByType({ steps: { align: { uses: [path] } } });
+  const declared = async () => ({
+    patterns: declaredByType({ steps: { align: { uses: [path] } } }),
+    dataPaths: [],
+  });
   const sources = await readSources([{ path: await project(), destination: "." }], { declared });
   expect(dataHint(sources) !== undefined).toBe(isHinted);
 });
