@@ -96,8 +96,11 @@ export function createPuts(deps: PutDeps): Pick<DataSetControl, "putData" | "sen
         const state = await advanceUpload(deps, request.name, opening, (kept) =>
           createVersion(deps, actor, request, kept),
         );
-        if (state.state === "done") end();
-        return state;
+        if (state.state !== "done") return state;
+        // Until the record existed, removing a version with the same files could delete them.
+        const confirmed = await advanceUpload(deps, request.name, opening, async () => state);
+        if (confirmed.state === "done") end();
+        return confirmed;
       }),
     sendData: (actor, request, frames) =>
       withUpload(actor, request, (opening) => receiveFrames(deps, opening, frames)),
