@@ -56,9 +56,12 @@ export function createUpkeep(deps: UpkeepDeps): Loop & Resettable {
 
   loops.add(createPeriodic(ports.clock, reviewMs, review));
   runs.onFinish((id) => {
-    // The use is on disk, so the check also follows a restart that comes first.
-    for (const { tree } of replica.live(id)?.working.decided.spec.data ?? [])
-      if (tree && dataTrees.use(tree)) checks.add(tree);
+    const uses = replica.live(id)?.working.decided.spec.data ?? [];
+    for (const tree of uses.flatMap((use) => use.tree ?? [])) {
+      // The use is on disk, so the check also follows a restart that comes first.
+      dataTrees.use(tree);
+      checks.add(tree);
+    }
   });
   dataTrees.onChange((tree, damage) => {
     if (damage === undefined) return;

@@ -66,6 +66,8 @@ interface Open {
   readonly opening: Promise<Filling | undefined>;
   filling?: Filling | undefined;
   cancelClose?: () => void;
+  /** A task may have changed files that it has already, so a check follows the last file. */
+  isSuspect?: true;
 }
 
 interface State {
@@ -100,7 +102,12 @@ export function createDataTrees(deps: TreesDeps): DataTrees {
     open.has(tree) || (pinnedUntil.get(tree) ?? -Infinity) > clock.monotonic();
   return {
     async load() {
-      for (const each of await data.list()) stored.set(each.tree, each);
+      for (const each of await data.list()) {
+        stored.set(each.tree, each);
+        // It may have been pinned before the restart.
+        if (clock.now() - each.usedAt < pinMs)
+          pinnedUntil.set(each.tree, clock.monotonic() + pinMs);
+      }
     },
     all: () => [...stored.values()],
     isWhole: (tree) => stored.get(tree)?.isWhole === true,
@@ -230,6 +237,7 @@ function fillingOf(
   }
 
   async function finish(): Promise<void> {
+    const entry = state.open.get(tree);
     try {
       await state.locks.run(tree, seal);
       const checkedAt = state.stored.get(tree)?.checkedAt || clock.now();
@@ -237,6 +245,7 @@ function fillingOf(
     } finally {
       close(state, tree);
     }
+    if (entry?.isSuspect) await state.locks.run(tree, () => check(state, tree));
   }
 
   async function* keepingOpen(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -296,6 +305,8 @@ function checkSoon(state: State, tree: DataTree): void {
 async function check(state: State, tree: DataTree): Promise<boolean> {
   const { ports, manifests } = state.deps;
   const before = state.stored.get(tree);
+  const entry = state.open.get(tree);
+  if (entry !== undefined) entry.isSuspect = true;
   if (!before?.isWhole) return false;
   const startedAt = ports.clock.now();
   const manifest = await manifests.ofTree(tree);

@@ -87,8 +87,10 @@ async function checkFile({ top, trustedUntil }: Check, file: DataFile): Promise<
   return false;
 }
 
-/** Makes every version that shares the file read it before it trusts it. */
+const distrustedMs = 10 * 365 * 24 * 3_600_000;
+
+/** Makes every version that shares the damaged file read it, also one that is finished later. */
 export function distrust(path: fs.PathLike): void {
-  const soon = (Date.now() + clockStepMs) / 1_000;
-  fs.utimesSync(path, soon, soon);
+  const future = (Date.now() + distrustedMs) / 1_000;
+  fs.utimesSync(path, future, future);
 }

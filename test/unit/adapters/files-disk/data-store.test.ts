@@ -107,6 +107,19 @@ describe("a tree", () => {
     expect(fs.readFileSync(other.path("big")).equals(big)).toBe(true);
   });
 
+  it("does not trust a shared file whose damage was found before it was finished", async () => {
+    const first = await whole({ "a.jpg": "aaaa" });
+    const second = await begin({ "a.jpg": "aaaa", "new.jpg": "new" });
+    await second.intake.borrow(first.tree, first.manifest);
+    change(first.path("a.jpg"), () => fs.writeFileSync(first.path("a.jpg"), "oops"));
+    expect(await first.check()).toBe("a.jpg");
+    await second.complete();
+    // As after a transfer of an hour.
+    const finishedAt = Date.now() / 1_000 + 3_600;
+    fs.utimesSync(`${second.store.pathOf(second.tree)}.checked`, finishedAt, finishedAt);
+    expect(await second.check()).toBe("a.jpg");
+  });
+
   it("forgets a large file that has another hash", async () => {
     const copy = await begin({ big });
     const wrong = frame(copy.files[0].sha256, 0, big.length, randomBytes(big.length));

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { admin, reading, startDataCluster } from "../../../support/data-cluster.ts";
+import { versionOf } from "../../../support/data-sets.ts";
 import { range, trio } from "../../../support/group-cluster.ts";
 
 const cats = { "a.jpg": "aaaa", "b/c.jpg": "cccccc" };
@@ -162,6 +163,51 @@ describe("the copies of a version", () => {
     await lab.start(node);
     await lab.pass(5_000);
     expect(lab.treeOf(node, version).files.get("a.jpg").bytes.toString()).toBe("aaaa");
+  });
+
+  it("do not pass on damage to a version that is arriving and shares the file", async () => {
+    const { lab, version } = await withCats(["rabbit"]);
+    const next = versionOf({ ...cats, newer: "file" });
+    const request = { name: "cats", manifest: next.manifest };
+    await lab.at((control) => control.upload(ReadableStream.from([next.packed])));
+    const { wanted } = await lab.at((control) => control.putData(admin, request));
+    lab.treeOf("rabbit", version).files.get("a.jpg").bytes = Buffer.from("oops");
+    await lab.ended(await lab.job("vandal", reading("cats")));
+    await lab.pass(1_000);
+    await lab.at((control) => control.sendData(admin, request, next.frames(wanted)));
+    await expect(lab.at((control) => control.putData(admin, request))).rejects.toMatchObject({
+      code: "DATA_DAMAGED",
+    });
+  });
+
+  it("stay pinned for their record across a restart of a node that is short of space", async () => {
+    const lab = await startDataCluster(["rabbit"]);
+    const { packed, digest } = versionOf(cats);
+    await lab.machines.rabbit.data().begin(`cats/${digest}`, packed);
+    lab.machines.rabbit.killDaemon();
+    lab.machines.rabbit.setFreeBytes(1);
+    await lab.start("rabbit");
+    await lab.pass(10_000);
+    expect(lab.treeOf("rabbit", { name: "cats", digest })).toBeDefined();
+  });
+
+  it("are confirmed again after the record, before a put reports success", async () => {
+    const lab = await startDataCluster(["rabbit", "otter"]);
+    const { trees, touch } = lab.machines.otter.data();
+    const isRecorded = () =>
+      lab.machines.rabbit
+        .disk()
+        .rows("task")
+        .some(([, { decided }]) => decided.spec.named?.kind === "data-version");
+    lab.machines.otter.data().touch = (tree) => {
+      if (!isRecorded()) return touch(tree);
+      lab.machines.otter.data().touch = touch;
+      trees.delete(tree);
+      return false;
+    };
+    const { version } = await lab.put("cats", cats, "rabbit");
+    expect(lab.machines.otter.data().touch).toBe(touch);
+    expect(lab.holders(version)).toEqual(["otter", "rabbit"]);
   });
 
   it("can be put again while their keeper still waits for another node's files", async () => {
