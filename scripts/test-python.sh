@@ -7,7 +7,8 @@ sh scripts/test-tools.sh pytest sshd
 node test/support/fresh-build.ts
 tools=$PWD/node_modules/.test-tools/pytest
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+# The trees of data sets are read-only.
+trap 'rm -rf "$work" 2>/dev/null || { chmod -R u+w "$work"; rm -rf "$work"; }' EXIT
 trap 'exit 130' INT TERM
 # The libraries are compiled when they are first used.
 unset PYTHONDONTWRITEBYTECODE PYTHONPATH

@@ -1,9 +1,10 @@
-import { spawnSync } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { onTestFinished } from "vitest";
+
+import { removeLockedTree } from "../../src/archive/locked-tree.ts";
 
 /** An empty directory that is gone when the test has ended. */
 export async function tempDirectory(): Promise<string> {
@@ -13,11 +14,6 @@ export async function tempDirectory(): Promise<string> {
 }
 
 /** Also removes the read-only trees of data sets, which `rm` alone can only as root. */
-export async function removeDirectory(directory: string): Promise<void> {
-  // The keeper of a node that failed to start may still be creating its files.
-  const remove = () => rm(directory, { recursive: true, force: true, maxRetries: 5 });
-  await remove().catch(() => {
-    spawnSync("chmod", ["-R", "u+rwX", directory]);
-    return remove();
-  });
+export function removeDirectory(directory: string): Promise<void> {
+  return removeLockedTree(directory);
 }

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
-import { chmod, lstat, readdir, rename, rm } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 
+import { unlockTree } from "../../archive/locked-tree.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { diskFault } from "./fault.ts";
 import { isForeign, removeForeign } from "./other-user.ts";
@@ -13,9 +14,9 @@ export async function removeTree(path: string): Promise<void> {
   try {
     await removeOnce(path);
   } catch (error) {
-    // `unlock` walks by path, which another user could redirect.
+    // `unlockTree` walks by path, which another user could redirect.
     if (errnoOf(error) !== "EACCES" || isForeign(path)) throw diskFault(error, path);
-    await unlock(Buffer.from(path));
+    await unlockTree(Buffer.from(path));
     await removeOnce(path).catch((second: unknown) => {
       throw diskFault(second, path);
     });
@@ -48,17 +49,4 @@ async function removeOnce(path: string): Promise<void> {
   }
   const remove = (): Promise<void> => removeForeign(Buffer.from(path));
   return remove().catch(remove).catch(remove);
-}
-
-async function unlock(path: Buffer): Promise<void> {
-  const found = await lstat(path).catch(() => undefined);
-  if (found === undefined || !found.isDirectory()) return;
-  try {
-    await chmod(path, 0o700);
-    for (const name of await readdir(path, "buffer")) {
-      await unlock(Buffer.concat([path, Buffer.from("/"), name]));
-    }
-  } catch {
-    // The second removal reports anything that is still locked.
-  }
 }

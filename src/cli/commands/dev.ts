@@ -1,9 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { removeLockedTree } from "../../archive/locked-tree.ts";
 import { Command } from "../command.ts";
 import { startDevNode, untilReady, type DevNode } from "../dev/dev-node.ts";
 import { endProcesses } from "../dev/end-processes.ts";
@@ -50,7 +51,7 @@ export class Dev extends Command {
       await serve(await findFreePorts(count), options, requests);
     } finally {
       await endProcesses(directory);
-      await rm(directory, { recursive: true, force: true, maxRetries: 5 });
+      await removeLockedTree(directory);
     }
   }
 }

@@ -3,6 +3,7 @@
 import { globSync, readFileSync, readlinkSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
+import { removeLockedTree } from "../../../archive/locked-tree.ts";
 import { orUndefined } from "../../../core/errors.ts";
 import { counted } from "../../../present/count.ts";
 import { stateDirectory } from "../../service/unit-file.ts";
@@ -45,7 +46,7 @@ export async function uninstall(
   await restoreLogout(site, note);
   if (orUndefined(() => readlinkSync(command)) === service.launcher) passCommandOn(site);
   for (const path of [site.cache, site.errorFile]) rmSync(path, { recursive: true, force: true });
-  if (isPurged) purge(site);
+  if (isPurged) await purge(site);
   rmSync(site.current);
   const data = isPurged ? "with its data" : `and its data is in ${dataDirectory}`;
   const text = `${node} is uninstalled, ${data}. If it will not return, run \`blanket rm node ${node}\`.`;
@@ -75,10 +76,10 @@ function passCommandOn({ command, unit, unitPath, isSystem }: Installation): voi
   if (launchers[0] !== undefined) symlinkSync(launchers[0], command);
 }
 
-function purge(site: Installation): void {
+async function purge(site: Installation): Promise<void> {
   const { config, cache, isSystem } = site;
   const { configFile } = site.service;
-  rmSync(config.dataDirectory, { recursive: true, force: true });
+  await removeLockedTree(config.dataDirectory);
   for (const path of isSystem ? [dirname(cache), stateDirectory] : [])
     orUndefined(() => rmdirSync(path));
   // A user's node may read the machine's file.
