@@ -58,3 +58,23 @@ export async function putData(
     await control.sendData(actor, request, frames(state.wanted));
   }
 }
+
+/** Puts a version through the REST API of a real node. */
+export async function putDataAt(url: string, name: string, contents: Contents): Promise<void> {
+  const { packed, manifest, frames } = versionOf(contents);
+  async function send(method: string, path: string, body: string | Buffer): Promise<PutState> {
+    const type = typeof body === "string" ? "json" : "octet-stream";
+    const headers = { "content-type": `application/${type}` };
+    const answer = await fetch(url + path, { method, headers, body });
+    if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`);
+    return (await answer.json()) as PutState;
+  }
+  await send("PUT", `/blob/${manifest}`, packed);
+  for (;;) {
+    const state = await send("POST", `/data/${name}/upload`, JSON.stringify({ manifest }));
+    if (state.state === "done") return;
+    if (state.state !== "sending") continue;
+    const bytes = Buffer.concat(await Array.fromAsync(frames(state.wanted)));
+    await send("PUT", `/data/${name}/upload/${manifest}`, bytes);
+  }
+}

@@ -13,6 +13,7 @@ import { controlOf } from "../../src/adapters/driver-container/command-lines.ts"
 import { reportPath } from "../../src/adapters/driver-container/entry-script.ts";
 import { reportFile } from "../../src/adapters/driver-container/runtime.ts";
 import { createCli } from "../support/cli.ts";
+import { putDataAt } from "../support/data-sets.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive, processesWith } from "../support/keeper.ts";
 import { skipUnless } from "../support/needs.ts";
@@ -61,6 +62,16 @@ describe("podman", () => {
       const left = processesWith(id).map((pid) => readFileSync(`/proc/${pid}/cmdline`, "utf8"));
       if (left.length > 0) throw new Error(left.join("\n").replaceAll("\0", " "));
       return true;
+    });
+  }
+
+  function readsDataSets(tags: string[]): void {
+    it("reads a data set at its path on the host, and cannot change it", { tags }, async () => {
+      await putDataAt(own.node.url, "cats", { labels: "tabby\n" });
+      const command = 'cat a/labels "$BLANKET_DATA_B/labels"; chmod u+w a/labels';
+      const task = await own.run(command, { data: ["cats:a", "cats:b"] });
+      expect(own.read(task.id)).toBe("tabby\ntabby\n");
+      expect(own.read(task.id, "blanket.stderr.log")).toContain("Read-only file system");
     });
   }
 
@@ -169,6 +180,7 @@ describe("podman", () => {
   describe("as root", () => {
     useNode(() => asRoot(podman()));
     runsLikeAnyTask(["smoke"]);
+    readsDataSets(["smoke"]);
 
     it("quotes the cause if the command cannot start", { tags: ["smoke"] }, async () => {
       const cases = [
@@ -320,6 +332,7 @@ describe("podman", () => {
 
   describe("with a task user", () => {
     useNode(() => asRoot(podman()), 'task_user = "nobody"');
+    readsDataSets([]);
 
     it("runs as that user, and as no other", async () => {
       const task = await own.run('touch made ~/own; [ "$USER $(whoami)" = "nobody nobody" ]');
@@ -339,6 +352,7 @@ describe("podman", () => {
       return tester;
     });
     runsLikeAnyTask([]);
+    readsDataSets([]);
 
     it("does not take podman's pause process for another task's leftover", async () => {
       await account.run("podman", "system", "migrate");

@@ -57,6 +57,12 @@ it("runs an uploaded image with the task's files and exact variables", async () 
   await expect(ada(`${run} --follow -- exit 7`)).rejects.toThrow("exit 7");
 });
 
+it("reads a private data set, which the image cannot change", async () => {
+  await ada("mkdir pets; echo tabby >pets/labels; blanket data put cats pets");
+  const command = "cat cats/labels; chmod u+w cats/labels 2>&1; true";
+  expect(await ada(`${run} --follow --data cats -- '${command}'`)).toMatch(/^tabby\n.*Read-only/);
+});
+
 it.each([
   ["--here", "./tiny.sif"],
   ["--here -d --follow", "tiny.sif"],

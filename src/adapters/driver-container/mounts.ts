@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { realpath } from "node:fs/promises";
 import { resolve } from "node:path";
 
@@ -6,8 +7,8 @@ import type { DriverRequest } from "../../ports/driver.ts";
 import { type Mount, quoted, Refusal } from "./options.ts";
 
 /**
- * The mounts of an attempt: its directories, those that it asks for, and its `cwd` if none of these
- * covers it. `allowed` is from the node's config. @throws Refusal
+ * The mounts of an attempt: its directories and data sets, those that it asks for, and its `cwd` if
+ * none of these covers it. `allowed` is from the node's config. @throws Refusal
  */
 export async function mountsOf(
   request: DriverRequest,
@@ -22,11 +23,19 @@ export async function mountsOf(
   const wanted = isCovered ? asked : [...asked, atSamePath(cwd)];
   const roots = (await Promise.all(allowed.map((path) => realpath(path).catch(() => [])))).flat();
   const checked = await Promise.all(wanted.map((mount) => check(mount, roots)));
-  return [...checked, ...(await failedMounts(request)), atSamePath(directory)];
+  return [...checked, ...(await nodeMounts(request)), atSamePath(directory)];
+}
+
+/** The mounts that the node chooses, so that they need not be allowed. */
+export async function nodeMounts(request: DriverRequest): Promise<readonly Mount[]> {
+  // For `exec` in an ended task, the node may have dropped a copy.
+  const trees = request.dataPaths?.filter((path) => existsSync(path)) ?? [];
+  const data = trees.map((path) => ({ source: path, target: path, isReadOnly: true }));
+  return [...(await failedMounts(request)), ...data];
 }
 
 /** A cleanup works on the directory of the attempt that failed, unless that has been removed. */
-export async function failedMounts({ directory, environment }: DriverRequest) {
+async function failedMounts({ directory, environment }: DriverRequest) {
   const failed = resolve(environment["BLANKET_FAILED_DIRECTORY"] ?? "/");
   const isBeside = failed !== directory && resolve(failed, "..") === resolve(directory, "..");
   const hasFailed = isBeside && (await realpath(failed).catch(() => "")) !== "";

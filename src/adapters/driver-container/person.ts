@@ -15,7 +15,7 @@ import type { DriverRequest } from "../../ports/driver.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import { apptainerFlags, forApptainer } from "./command-lines.ts";
 import { entryOf } from "./entry-script.ts";
-import { atSamePath, failedMounts } from "./mounts.ts";
+import { atSamePath, nodeMounts } from "./mounts.ts";
 import { type ContainerOptions, type Mount, readOptions, Refusal } from "./options.ts";
 import type { Host, Runtime } from "./runtime.ts";
 
@@ -65,7 +65,7 @@ export async function personRequest(
   const { input, ...rest } = request;
   const options = readOptions(input?.options ?? {}, { isPerson: true });
   const cwd = resolve(request.directory, input?.cwd ?? ".");
-  const mounts = [...(await failedMounts(request)), ...mountsFor(request, options, cwd)];
+  const mounts = [...(await nodeMounts(request)), ...mountsFor(request, options, cwd)];
   const flags = ["--cleanenv", ...apptainerFlags(request, options, mounts)];
   const { image, cached = "" } = locate(options, cwd, account);
   const entry = entryOf(request, undefined, { isExec: true });
