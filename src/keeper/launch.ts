@@ -27,6 +27,8 @@ interface Launch extends Command {
   readonly user: RunUser | undefined;
   /** The files through which the command enters its cgroups. */
   readonly entries: readonly string[];
+  /** Programs that prepare the process inside those cgroups, and then become the command. */
+  readonly prefix: readonly string[];
 }
 
 /** Starts a command, creating its directory if it is missing. */
@@ -54,11 +56,12 @@ export function launch(
     const { path = "the task's output" } = error as NodeJS.ErrnoException;
     return done(explain(command, errorCode(error), path));
   }
-  const { user, entries } = command;
+  const { user, entries, prefix } = command;
+  const isWrapped = entries.length + prefix.length > 0;
   // The keeper cannot tell what another user may execute, so env reports that.
-  const failure = entries.length > 0 && user === undefined ? startError(command) : undefined;
+  const failure = isWrapped && user === undefined ? startError(command) : undefined;
   if (failure !== undefined) return done(explain(command, failure));
-  const actual = user === undefined && entries.length === 0 ? command : wrapped(command);
+  const actual = user === undefined && !isWrapped ? command : wrapped(command);
   // The keeper's own umask keeps its files from the task user.
   const umask = user === undefined ? undefined : process.umask(user.umask);
   const restore = (): void => void (umask !== undefined && process.umask(umask));
@@ -70,11 +73,11 @@ export function launch(
 }
 
 /** The nonce keeps its name, so that the process is recognized from its first moment. */
-function wrapped({ user, entries, ...command }: Launch): Command {
+function wrapped({ user, entries, prefix, ...command }: Launch): Command {
   const { argv, environment } = user === undefined ? shielded(command) : asUser(user, command);
   const nonce = { [nonceVariable]: command.environment[nonceVariable] ?? "" };
   return {
-    argv: entering(entries, argv),
+    argv: entering(entries, [...prefix, ...argv]),
     environment: { ...environment, ...nonce },
     directory: command.directory,
     hasOwnSession: user?.isPerson === true,

@@ -7,6 +7,7 @@ import type { KeeperState } from "./keeper-state.ts";
 import { launch, type LaunchResult, notRunnable } from "./launch.ts";
 import { confinementVariable } from "./limits/guard.ts";
 import { nonceVariable, sharedNoncePrefix, sparingNoncePrefix } from "./process/processes.ts";
+import { readOnlyPrefix } from "./process/read-only.ts";
 import { finish, forget } from "./report.ts";
 import { createRun, isExec, linesOf, type Run, startLine } from "./run.ts";
 import { nothing } from "./timer.ts";
@@ -75,7 +76,8 @@ function spawn(state: KeeperState, line: StartLine, run: Run): void {
     (run.output ??= outputs.open({ directory, isHurried, secrets: run.secrets, user, tap }));
   const entries = confine(state, run);
   const command = { argv, directory, environment: { ...environment, ...ownVariables(run) } };
-  launch(spawner, { ...command, user, entries }, openOutput, (result) => {
+  const prefix = user === undefined ? readOnlyPrefix(line.readOnly) : [];
+  launch(spawner, { ...command, user, entries, prefix }, openOutput, (result) => {
     settle(state, run, result);
     if (isLater) turn();
   });

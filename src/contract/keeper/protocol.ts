@@ -72,6 +72,8 @@ export interface StartLine extends RunName {
   readonly hidden?: readonly string[];
   /** Absent for the keeper's own user. Requires `users` in the hello. */
   readonly user?: RunUser;
+  /** A directory that a command of root should not change. A keeper of 0.5.0 ignores it. */
+  readonly readOnly?: string;
   /** Requires `limits` in the hello. */
   readonly limits?: RunLimits;
   /** Requires `controls` in the hello. */
@@ -284,6 +286,7 @@ function startOf(fields: Fields): StartLine {
     ...(masked === undefined ? {} : { masked }),
     ...(hidden === undefined ? {} : { hidden }),
     ...(fields["user"] === undefined ? {} : { user: userOf(objectOf(fields["user"], "user")) }),
+    ...(fields["readOnly"] === undefined ? {} : { readOnly: textOf(fields, "readOnly") }),
     ...limitsFieldOf(fields),
     ...controlFieldOf(fields),
     ...ioFieldOf(fields),
