@@ -1,5 +1,6 @@
 // The two files through which a node talks to the runner of a pack. @see docs/protocol.md#packs
 
+import type { DataPlace } from "../data/refused-write.ts";
 import { isTable } from "../input/is-table.ts";
 import type { Outcome } from "../register/value.ts";
 import { countCodes, decodeCodes, encodeCodes, failureCodes, itemCodes } from "../spec/pack.ts";
@@ -52,8 +53,7 @@ export interface Manifest {
   readonly slots?: number;
   readonly outputs: readonly string[];
   readonly optionalOutputs: readonly string[];
-  /** Set if the items have data sets. See `isDataLink`. */
-  readonly dataRoot?: string | undefined;
+  readonly data?: readonly DataPlace[];
 }
 
 export function inStartOrder(items: readonly ManifestItem[]): readonly ManifestItem[] {

@@ -27,6 +27,7 @@ import { type MakeRoomDeps, withRoom } from "../files/make-room.ts";
 import { storeBlobsOn } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import { readShellFailure, readStart } from "./shell-failure.ts";
+import { withDataNoted } from "./task-data.ts";
 
 export interface CollectDeps extends MakeRoomDeps {
   readonly ports: EnginePorts;
@@ -60,6 +61,7 @@ export function hasAnythingToCollect(
   if (decided.spec.member?.pack !== undefined) return true;
   if (kind === "lost") return false;
   if (namedFiles !== undefined) return true;
+  if (kind === "error" && decided.spec.data !== undefined) return true;
   if (kind === "success" && decided.spec.outputs !== undefined) return true;
   if (hasOnlyLogs) return false;
   return files.hasFile(id, resultFileName) || files.hasFile(id, failureName);
@@ -71,7 +73,7 @@ export function hasAnythingToCollect(
  */
 export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<Outcome> {
   const { record } = run;
-  const outcome = await withShellVerdict(deps, run);
+  const outcome = await withDataNoted(deps.ports, run, await withShellVerdict(deps, run));
   const reading = await readResult(deps, run).catch((error: unknown) =>
     resultProblem(`$BLANKET_OUTPUT cannot be read: ${errorMessage(error)}`),
   );

@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 
-import { isDataLink } from "../../core/data/task-data.ts";
+import { dataRootOf, isDataLink } from "../../core/data/task-data.ts";
 import { limits } from "../../core/limits.ts";
 import { maskText } from "../../core/log/masker.ts";
 import {
@@ -115,7 +115,8 @@ function withResult(end: ItemEnd, path: string, secrets: readonly string[]): Ite
 }
 
 /** Sorted, and without links to data sets, as the node lists them. */
-function namesIn(directory: string, { dataRoot }: Manifest): readonly string[] {
+function namesIn(directory: string, { data }: Manifest): readonly string[] {
+  const dataRoot = dataRootOf(data?.map(({ target }) => target));
   const isData = (entry: fs.Dirent): boolean =>
     dataRoot !== undefined &&
     entry.isSymbolicLink() &&

@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync, statfsSync, unlinkSync, writeSync } from "node:fs";
 
+import { logEndBytes } from "../../core/data/refused-write.ts";
 import { limits } from "../../core/limits.ts";
 import { defaultLogBytesMax, headBytes, holeFor, shareBeside } from "../../core/log/hole.ts";
 import { createMasker } from "../../core/log/masker.ts";
@@ -21,11 +22,13 @@ interface LogRules {
   readonly bytesMax: number | undefined;
   readonly slots: number;
   readonly directory: string;
+  readonly keepsEnd?: boolean;
 }
 
 export type ItemLogs = ReturnType<typeof createItemLogs>;
 
 const buffer = Buffer.allocUnsafe(64 * 1024);
+const noBytes: Uint8Array = new Uint8Array();
 
 /** Copies the items' output to this process's own, and cuts it as `trimLogs` cuts a task's. */
 export function createItemLogs(calls: PipeCalls, rules: LogRules) {
@@ -40,6 +43,8 @@ export function createItemLogs(calls: PipeCalls, rules: LogRules) {
       out.copy();
       err.copy();
     },
+    /** The last `logEndBytes` of the current item's stderr, if the rules ask for them. */
+    stderrEnd: err.lastBytes,
     /** Writes what was held back. */
     endItem(): Logged {
       const [outBytes, errBytes] = [out.finalBytes(), err.finalBytes()];
@@ -66,7 +71,7 @@ function keptBytes(sizeBytes: number, [from, to, lineBytes]: Cut = [0, 0, 0]): n
 function createLog(
   calls: PipeCalls,
   target: number,
-  { secrets, directory }: LogRules,
+  { secrets, directory, keepsEnd }: LogRules,
   limit: () => number,
 ) {
   const ends = calls.pipe();
@@ -78,8 +83,10 @@ function createLog(
   let size = 0;
   /** The end of the last bytes that the disk refused. */
   let lostTo = 0;
+  let last = noBytes;
 
   function add(bytes: Uint8Array): void {
+    if (keepsEnd) last = Buffer.concat([last, bytes.subarray(-logEndBytes)]).subarray(-logEndBytes);
     const live = writeAll(target, bytes.subarray(0, Math.max(0, liveBytes() - size)));
     const error = live < bytes.length && codeOf(() => ring.put(bytes.subarray(live), size + live));
     size += bytes.length;
@@ -101,6 +108,7 @@ function createLog(
 
   return {
     ends,
+    lastBytes: () => last,
     copy(): void {
       for (let left = calls.unreadBytes(pipe); left > 0;) {
         const chunk = buffer.subarray(0, readSync(pipe, buffer));
@@ -120,6 +128,7 @@ function createLog(
       ring.clear();
       size = 0;
       lostTo = 0;
+      last = noBytes;
       return cut;
     },
   };

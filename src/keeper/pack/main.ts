@@ -3,6 +3,7 @@
 
 import { openSync, readFileSync, unlinkSync } from "node:fs";
 
+import { withRefusedWrite } from "../../core/data/refused-write.ts";
 import { formsToMask, maskText } from "../../core/log/masker.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import {
@@ -56,6 +57,7 @@ const logs = createItemLogs(createPipeCalls(koffi), {
   bytesMax: manifest.logBytesMax,
   slots: manifest.slots ?? 1,
   directory: process.cwd(),
+  keepsEnd: manifest.data !== undefined,
 });
 const children = createChildren(koffi, shared, logs.pipes);
 const runner = createItemRunner({ children, logs, guard: createItemLimits(confinement) }, manifest);
@@ -141,5 +143,12 @@ async function runItem({ item, attempt }: Turn): Promise<ItemEnd> {
     BLANKET_APP_TASK_RESULTS_DIRECTORY: directory,
   };
   const end = await runner.run({ argv: item.argv ?? manifest.argv, environment, directory });
-  return directories.collect(directory, end);
+  return withDataNoted(await directories.collect(directory, end), directory);
+}
+
+function withDataNoted(end: ItemEnd, directory: string): ItemEnd {
+  if (manifest.data === undefined) return end;
+  const where = { places: manifest.data, directory };
+  const { reason, cause } = withRefusedWrite({ ...end, at: 0 }, logs.stderrEnd(), where);
+  return { ...end, ...(reason && { reason }), ...(cause && { cause }) };
 }

@@ -1,5 +1,4 @@
 import { sameData } from "../../../core/compare.ts";
-import { dataRootOf } from "../../../core/data/task-data.ts";
 import { memberEnvironment } from "../../../core/group/member-records.ts";
 import { hexOf } from "../../../core/ids.ts";
 import {
@@ -18,6 +17,7 @@ import { errorMessage } from "../../base/session.ts";
 import { type AttemptPlanDeps, fillDirectory } from "../../execution/attempt-plan.ts";
 import { planCommand, type ReadyPlan } from "../../execution/run-plan.ts";
 import type { Prepared, StartHook, StartingAttempt } from "../../execution/start-hooks.ts";
+import { dataPlacesOf } from "../../execution/task-data.ts";
 import { isTemporary } from "../availability.ts";
 import type { InputsDeps } from "../inputs.ts";
 import type { ReadSource, Source } from "./source.ts";
@@ -61,7 +61,7 @@ async function prepare(
     items,
     masked,
     ...rules,
-    dataRoot: dataRootOf(plan.request.dataPaths),
+    ...(spec.data && { data: dataPlacesOf(deps.ports.data, spec) }),
     ...(logBytesMax === undefined ? { slots } : { logBytesMax }),
   };
   // No upload can have this name.
