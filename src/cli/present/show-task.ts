@@ -10,6 +10,7 @@ import { statedReason } from "../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import type { UsageView } from "../../core/task/usage-view.ts";
 import { commandLines } from "../../present/commands.ts";
+import { damagedDataText } from "../../present/damaged-data.ts";
 import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
 import { keptUntilText } from "../../present/kept.ts";
@@ -80,6 +81,7 @@ function detailRows(
 ): readonly Row[] {
   return [
     ...reasonRows(task, now),
+    ...damageRows(task),
     ...groupRows(task),
     ...memberRows(task),
     ...dependencyRows(task),
@@ -130,6 +132,11 @@ function reasonRows(task: TaskView, now: number): readonly Row[] {
   const reason = statedReason(task);
   if (!reason || finishedAt === null || taskDetail(task, now).includes(reason)) return [];
   return [["note", harmless(reason)]];
+}
+
+function damageRows(task: TaskView): readonly Row[] {
+  const text = damagedDataText(task);
+  return text === undefined ? [] : [["damage", harmless(text)]];
 }
 
 function groupRows({ id, group }: TaskView): readonly Row[] {

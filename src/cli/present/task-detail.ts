@@ -3,10 +3,16 @@ import type { GroupCounts } from "../../core/task/group-view.ts";
 import { statedReason, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
+import { damagedDataMark } from "../../present/damaged-data.ts";
 import { shortDuration } from "../../present/times.ts";
 
 /** A short detail to show next to the task's state, or "". */
 export function taskDetail(task: TaskView, now: number): string {
+  // The mark comes first, because a narrow terminal cuts the end.
+  return [damagedDataMark(task), stateDetail(task, now)].filter((part) => part !== "").join("; ");
+}
+
+function stateDetail(task: TaskView, now: number): string {
   if (task.group && task.state !== "SCHEDULED") return statedReason(task) ?? countsText(task.group);
   const words = (details[task.state] ?? reasonOf)(task, now);
   if (task.attempt <= 1) return words;

@@ -275,6 +275,13 @@ export const Task = Type.Object(
     scheduleChanged: Type.Optional(
       Type.Literal(true, { description: "Its schedule's task has changed. A retry ignores that." }),
     ),
+    damagedData: Type.Optional(
+      Type.Array(Type.String(), {
+        description:
+          "The versions of data sets that were damaged on its node while it could have read them. An array or a gang has those of its members.",
+        examples: [["cats@3"]],
+      }),
+    ),
     ...groupProperties,
     notifications: Type.Array(Notification, {
       description: "The messages so far, and their delivery.",

@@ -128,6 +128,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly scheduledAt: string | null;
   /** The schedule now has a different task from the one that this run was made from. */
   readonly scheduleChanged?: true;
+  /** Each `NAME@VERSION` whose copy on its node was damaged while it could have read that. */
+  readonly damagedData?: readonly string[];
   /** The messages that the task has caused so far. */
   readonly notifications: readonly NotificationView[];
   readonly retryOf: string | null;

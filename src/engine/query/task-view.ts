@@ -47,6 +47,7 @@ import type { DataIndex } from "../replica/data-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { withBorrowedNodes } from "./borrowed-nodes.ts";
 import { showCleanups, whyCleanupBlocks } from "./cleanups.ts";
+import { withDamagedData } from "./damaged-data.ts";
 import { gangReason, type GangReasonDeps } from "./gang-reason.ts";
 import { type AnnouncedRoom, withKeptRoom } from "./kept-reason.ts";
 import { type KeptViewDeps, keptViewOf } from "./kept-view.ts";
@@ -111,7 +112,7 @@ export function createTaskPresenter(
     stateOf: deps.startGate.stateOf,
     show(record) {
       clearCaches();
-      return show(deps, record, ports.types.lookup);
+      return withDamagedData(deps, record, show(deps, record, ports.types.lookup));
     },
     showAll(records) {
       clearCaches();
@@ -120,7 +121,7 @@ export function createTaskPresenter(
         if (!seen.has(name)) seen.set(name, ports.types.lookup(name));
         return seen.get(name);
       };
-      return records.map((record) => show(deps, record, lookup));
+      return records.map((record) => withDamagedData(deps, record, show(deps, record, lookup)));
     },
   };
 }

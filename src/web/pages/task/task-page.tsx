@@ -8,6 +8,7 @@ import { hasFailed, isFinal, statedReason } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { waitsForApproval } from "../../../present/approvals.ts";
 import { counted } from "../../../present/count.ts";
+import { damagedDataText } from "../../../present/damaged-data.ts";
 import { privateText } from "../../../present/owners.ts";
 import { taskName } from "../../../present/task-name.ts";
 import { link, withQuery } from "../../api/urls.ts";
@@ -145,6 +146,11 @@ function Status({ task }: { readonly task: TaskView }) {
       {waitsForApproval(task) && <Approvals run={task} />}
       <Reason task={task} />
       <FailedCleanup task={task} />
+      {task.damagedData && (
+        <p class="notice task-reason" data-tone="warning">
+          {damagedDataText(task)}
+        </p>
+      )}
       <WhyCard task={task} />
     </>
   );
