@@ -158,6 +158,26 @@ it("follows no link of a result through a colleague's home", async () => {
   await expect(get(`/results/${id}/c`)).rejects.toThrow("404");
 });
 
+it("opens a data set only to its person, until it is shared", async () => {
+  await ada("mkdir pets; echo tabby >pets/labels; blanket data put cats pets");
+  const command = `'cat cats/labels; echo $BLANKET_DATA_CATS; ! chmod u+w cats/labels 2>/dev/null'`;
+  const run = `blanket run --follow --data cats -- ${command}`;
+  const [labels, path] = (await ada(run)).split("\n");
+  expect(labels).toBe("tabby");
+  const byPath = `blanket run --follow -- cat ${path}/labels`;
+  await expect(bob(run)).rejects.toThrow("private");
+  await expect(bob(byPath)).rejects.toThrow("Permission denied");
+  await expect(root(byPath)).rejects.toThrow("Permission denied");
+
+  await ada("blanket data share cats");
+  expect(await bob(run)).toContain("tabby");
+  await ada("blanket data share cats --off");
+  await eventually("it is closed again", () => bob(`! cat ${path}/labels && echo closed`));
+  expect(await root("blanket doctor 2>&1; true")).not.toContain("datasets");
+  await ada("blanket data rm cats@1");
+  await eventually("it is gone", () => root(`! test -e ${path} && echo gone`), 30_000);
+});
+
 it("lets nobody read or write what is not theirs in the data directory", async () => {
   await ada("blanket run --wait -- 'echo result >file; chmod 777 .'");
   await bob("echo 1 >input; blanket run --wait -f input -- true");
