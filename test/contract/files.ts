@@ -8,7 +8,8 @@ import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../src/core/ids.ts";
-import type { DirectoryPlan, Files, ResultNode } from "../../src/ports/files.ts";
+import type { DirectoryPlan } from "../../src/ports/directory-plan.ts";
+import type { Files, ResultNode } from "../../src/ports/files.ts";
 
 /** Files with nothing in them, and what a test does around them. */
 export interface FilesHarness {

@@ -17,7 +17,8 @@ import { entriesToSave } from "../../src/core/output/checkpoint-paths.ts";
 import { outputMatcher, selectOutputs } from "../../src/core/output/select.ts";
 import type { ExportedTask } from "../../src/core/task/exported-task.ts";
 import type { Clock } from "../../src/ports/clock.ts";
-import type { DirectoryPlan, Files } from "../../src/ports/files.ts";
+import type { DirectoryPlan } from "../../src/ports/directory-plan.ts";
+import type { Files } from "../../src/ports/files.ts";
 import {
   type Directory,
   type MemoryFile,

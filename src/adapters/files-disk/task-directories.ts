@@ -16,7 +16,7 @@ import { assert, BlanketError, errnoOf } from "../../core/errors.ts";
 import { isTaskId, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { livePath, ownerOfLiveFile } from "../../core/log/live.ts";
-import type { DirectoryPlan } from "../../ports/files.ts";
+import type { DirectoryPlan } from "../../ports/directory-plan.ts";
 import { diskFault, ifExists } from "./fault.ts";
 import { exists, liveFilesOf, removeLiveFiles, renameLiveFiles } from "./live-files.ts";
 import { logPlaces } from "./logs.ts";

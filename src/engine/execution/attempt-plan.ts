@@ -20,7 +20,7 @@ import { isSubmittedType, refusesFiles, runTypeName } from "../../core/spec/subm
 import { attemptKey, type JournalStarting, noBootId } from "../../core/store/journal.ts";
 import { type TypeEntry, clashingFile } from "../../core/task-type/type-entry.ts";
 import { isToldToStop } from "../../core/task/preemption.ts";
-import type { DirectoryPlan } from "../../ports/files.ts";
+import type { DirectoryPlan } from "../../ports/directory-plan.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { TaskCredentialDeps } from "../access/task-credential.ts";

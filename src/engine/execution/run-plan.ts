@@ -48,8 +48,8 @@ import type { TaskType } from "../../core/task-type/task-type.ts";
 import { renderTemplate } from "../../core/task-type/template.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { requiredDirectory, takesFunctions } from "../../core/task/sealed-environment.ts";
+import type { DirectoryPlan } from "../../ports/directory-plan.ts";
 import type { DriverInput, DriverRequest, DriverTraits } from "../../ports/driver.ts";
-import type { DirectoryPlan } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";
 import {
   submitterVariables,

@@ -12,7 +12,7 @@ import type { Outcome } from "../../core/register/value.ts";
 import { referenceText } from "../../core/spec/data-use.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { DataStore } from "../../ports/data-store.ts";
-import type { DirectoryPlan } from "../../ports/files.ts";
+import type { DirectoryPlan } from "../../ports/directory-plan.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import type { EnginePorts } from "../base/ports.ts";
 

@@ -14,7 +14,7 @@ import { modifiedAtOf } from "../../../core/output/file-times.ts";
 import { bytesOfAll } from "../../../core/output/large-files.ts";
 import { originalsName } from "../../../core/pack/report.ts";
 import type { FileReference } from "../../../core/spec/file-reference.ts";
-import type { DirectoryPlan } from "../../../ports/files.ts";
+import type { DirectoryPlan } from "../../../ports/directory-plan.ts";
 import type { Blobs } from "../blobs/blobs.ts";
 import { diskFault, isAbsence } from "../fault.ts";
 import { assertRoom } from "../room.ts";

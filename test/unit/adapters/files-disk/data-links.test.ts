@@ -8,7 +8,7 @@ import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.
 import { unpackArchive } from "../../../../src/archive/unpack.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
 import type { ArchivePart } from "../../../../src/core/task/results.ts";
-import type { DirectoryPlan } from "../../../../src/ports/files.ts";
+import type { DirectoryPlan } from "../../../../src/ports/directory-plan.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../../doubles/silent-log.ts";
 import { treeOf } from "../../../support/tarballs.ts";
