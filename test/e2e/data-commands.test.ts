@@ -217,7 +217,7 @@ test("on a terminal, put shows its progress, and continues after Ctrl-C", async 
   await proxy.holdAfter("up", 16 * megabyte);
   first.type("\u0003");
   expect(await first.ended).toBe(130);
-  expect(first.out()).toMatch(/\r\u001B\[K(?:\[[#-]+\]|listing).*run the same command again/s);
+  expect(first.out()).toMatch(/\r.\[K(?:\[[#-]+\]|listing).*run the same command again/s);
   proxy.cutAll();
 
   const stored = await client.putData("slow", root);

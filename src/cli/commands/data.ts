@@ -1,6 +1,6 @@
 import { Command } from "../command.ts";
 import { dataCommands } from "../data/subcommands.ts";
-import { unknownSubcommand } from "../mistakes/commands.ts";
+import { unknownSubcommand } from "../mistakes/subcommands.ts";
 
 /** Runs only if no subcommand matches. Those are in `cli/data/`. */
 export class Data extends Command {

@@ -1,5 +1,5 @@
 import { Command } from "../command.ts";
-import { unknownSubcommand } from "../mistakes/commands.ts";
+import { unknownSubcommand } from "../mistakes/subcommands.ts";
 import { scheduleCommands } from "../schedule/subcommands.ts";
 
 /** Runs only if no subcommand matches. Each of those is a file in `cli/schedule/`. */

@@ -211,7 +211,8 @@ async function stage(get: Get, file: DataFile, frame: Frame): Promise<boolean> {
 
 /** It does not truncate, so that a second `get` of this version only writes the same bytes. */
 function openStaged(path: string): number {
-  const { O_CREAT, O_WRONLY, O_NOFOLLOW = 0 } = fs.constants;
+  // Windows lacks O_NOFOLLOW, which then counts as 0.
+  const { O_CREAT, O_WRONLY, O_NOFOLLOW } = fs.constants;
   return fs.openSync(path, O_CREAT | O_WRONLY | O_NOFOLLOW);
 }
 
