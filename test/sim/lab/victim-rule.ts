@@ -49,15 +49,7 @@ function excuseOf(ledger: Ledger, job: Job, since: number): string | undefined {
   const isOvertaken = arrivals.some(
     (other) => contends(other, job) && (other.priority > job.priority || other.runs.length > 0),
   );
-  if (isOvertaken) return "another job arrived";
-  const isRetaken = commandsOf(ledger).some(
-    ({ job: other, run }) =>
-      wasPreempted(run) &&
-      run.endedAt > since &&
-      other.priority > job.priority &&
-      contends(other, job),
-  );
-  return isRetaken && job.gang ? "a victim of higher priority returned" : undefined;
+  return isOvertaken ? "another job arrived" : undefined;
 }
 
 function outranks(other: Job, job: Job): boolean {
