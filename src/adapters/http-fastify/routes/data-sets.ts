@@ -31,7 +31,7 @@ export async function serveDataSets(app: FastifyInstance, deps: Deps): Promise<v
   serve(app, routes.importData, async ({ actor, params, body }) => {
     const name = nameOf(params.name);
     const task = control.checksAccount(actor)
-      ? await findDependency(body.task, (task) => control.admitToTask(actor, task, "restricted"))
+      ? await findDependency(body.task, (one) => control.admitToTask(actor, one, "restricted"))
       : body.task;
     return control.importData(actor, { ...body, name, task });
   });
