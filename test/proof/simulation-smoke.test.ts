@@ -25,6 +25,8 @@ it.each([
   { mode: "disasters", seeds: "3" },
   // Together, these have a cap, restarts, priorities, and short and preemptible tasks.
   { mode: "lab", seeds: "3", first: "24" },
+  // Together, these have schedules, power cuts and small disks.
+  { mode: "data", seeds: "10", first: "1012" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, first = "101" }) => {
   // Each worker takes about as long to load and warm up as five seeds.
   const flags = ["--seed", first, "--seeds", seeds, "--workers", "1"];
@@ -37,7 +39,7 @@ it.each([
 /**
  * One each for votes, leases, edits, keys, the journal, membership, schedules, groups, pools,
  * gangs, packs, fair share, transfers, releases and directories, and two each for kept room and for
- * a node that joins late, and three for a GPU lab.
+ * a node that joins late, and three each for a GPU lab and for data sets.
  */
 const flaws = [
   "vote-unsynced",
@@ -64,6 +66,9 @@ const flaws = [
   "gang-room-closed",
   "gang-preempts-early",
   "restart-frees-cap",
+  "keeper-drops-copy",
+  "twins-unlinked",
+  "claimed-without-data",
 ];
 
 /** Some flaws show only in certain clusters. Their search starts at a seed that draws one. */
@@ -82,6 +87,10 @@ const firstSeeds: Readonly<Record<string, string>> = {
   "gang-room-closed": "31",
   "gang-preempts-early": "24",
   "restart-frees-cap": "14",
+  // Several machines with small disks, and a version with two equal files.
+  "keeper-drops-copy": "111",
+  "twins-unlinked": "101",
+  "claimed-without-data": "105",
 };
 
 it.concurrent.for(flaws)("finds the planted flaw %s", async (flaw, context) => {

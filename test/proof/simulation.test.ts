@@ -24,6 +24,7 @@ describe("the simulator", () => {
     { mode: "directories", seeds: "100", often: /\d{3,} {2}task of --here starts/ },
     { mode: "disasters", seeds: "200", often: /\d{3,} {2}recover/ },
     { mode: "lab", seeds: "100", often: /\d{3,} {2}a gang starts after its preemption/ },
+    { mode: "data", seeds: "150", often: /\d{3,} {2}task with data starts/ },
   ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, often }) => {
     const flags = ["--mode", mode, "--seed", firstSeed, "--seeds", seeds];
     const { code, output } = await runSimulator(...flags);

@@ -76,6 +76,23 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "daemon stopped",
     "gang starts despite a stream",
   ],
+
+  data: [
+    "version put",
+    "equal content put",
+    "put broke off",
+    "put with one copy",
+    "data file resumed",
+    "version removed",
+    "task with data starts",
+    "array member with data starts",
+    "gang member with data starts",
+    "scheduled run with data starts",
+    "spare copy dropped",
+    "unsynced data file lost",
+    "damage found",
+    "all versions are kept",
+  ],
 };
 
 /** The required counts that are missing from the simulator's output. */

@@ -1,4 +1,7 @@
 import type { Chance } from "../support/chance.ts";
+import { restoreLost, settleData } from "./data/data-rest.ts";
+import { createDataUsers, withData } from "./data/data-users.ts";
+import { createDataWorld, fillDisk, sleepThroughNight } from "./data/data-world.ts";
 import { createFaults } from "./faults/faults.ts";
 import { loseMajority } from "./faults/machine-faults.ts";
 import { isolateWaitingRun } from "./faults/run-voters.ts";
@@ -32,6 +35,7 @@ import { additionsOf, createWorld, type World } from "./world.ts";
  *   a temporary node
  * - `disasters`: as `groups` and `pools`, until a majority loses its disks and `recover` is run
  * - `lab`: owners compete for the GPUs of unequal machines, and daemons restart
+ * - `data`: as `liveness`, with data sets, the tasks that read them, and small disks
  */
 export type Mode =
   | "safety"
@@ -43,7 +47,8 @@ export type Mode =
   | "pools"
   | "directories"
   | "disasters"
-  | "lab";
+  | "lab"
+  | "data";
 
 /** What came of one seed. */
 export interface Life {
@@ -80,6 +85,7 @@ const userPausesMs = {
   pools: 250,
   directories: 400,
   disasters: 600,
+  data: 400,
 } as const;
 
 const variations: Partial<Record<Mode, Variation>> = {
@@ -109,6 +115,7 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
     const lab = createLab(seed, isTraced);
     return witness(lab.world, () => runLab(lab));
   }
+  if (mode === "data") return simulateData(seed, isTraced);
   const plainTypes = typesOf[mode];
   const moreTypes = installed[mode] ?? plainTypes;
   const world = createWorld(seed, isTraced, undefined, moreTypes, additionsOf(seed));
@@ -137,6 +144,35 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
     await comeToRest(world, users, isOver, schedules);
     await holdContest(world, users, isOver);
     if (mode === "directories" && !world.isContested) await admitLatecomer(world, users, isOver);
+  });
+}
+
+function simulateData(seed: number, isTraced: boolean): Promise<Life> {
+  const world = createDataWorld(seed, isTraced);
+  const { chance, machines, timeline } = world;
+  const users = createUsers(world, withData);
+  const isOver = (): boolean => world.judge.finding() !== undefined;
+  const pass = (ms: number) => passTime(timeline, timeline.now() + ms, isOver);
+  const halfMs = 15_000;
+  return witness(world, async () => {
+    if (seed % 19 > 12) beginSleeping(world, 2 * halfMs);
+    // A cluster that meets faults before it has formed rarely gets a version.
+    for (const machine of machines.slice(0, 3)) machine.startDaemon();
+    await pass(1_000);
+    repeat(world, 1_000 * 3 ** chance.float(), createDataUsers(world, users.client));
+    await pass(3_000);
+    const schedules = seed % 3 === 0 ? createScheduleUsers(world, users.client) : undefined;
+    if (schedules) repeat(world, 4_000, schedules.act);
+    begin(world, users, halfMs, userPausesMs.data);
+    repeat(world, halfMs, users.operator.cordon);
+    repeat(world, 5_000, () => fillDisk(world));
+    await pass(halfMs);
+    // A schedule would have too many ticks to catch up with.
+    if (schedules === undefined && chance.holds(0.7)) await sleepThroughNight(world, isOver);
+    await pass(halfMs);
+    timeline.after(0, () => restoreLost(world, users.client));
+    await comeToRest(world, users, isOver, schedules);
+    await settleData(world, isOver);
   });
 }
 
@@ -207,7 +243,7 @@ function repeat(world: World, pauseMs: number, act: () => void): void {
   const { chance, timeline } = world;
   timeline.after(-Math.log(1 - chance.float()) * pauseMs, () => {
     if (world.isCalm) return;
-    act();
+    if (!world.isNight) act();
     repeat(world, pauseMs, act);
   });
 }

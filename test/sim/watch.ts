@@ -2,6 +2,7 @@ import { isShortened } from "../../src/core/record/chain.ts";
 import type { TaskRecord } from "../../src/core/record/record.ts";
 import { isAlwaysRun } from "../../src/core/schedule/always.ts";
 import { permitRule } from "../../src/core/task/permit-rule.ts";
+import { damageIfDue, dataWatchOf } from "./data/data-watch.ts";
 import type { Machine, MachineWatch } from "./host/machine.ts";
 import { savedBy, statePath } from "./host/program.ts";
 import { largeBytes } from "./host/sim-transfers.ts";
@@ -21,7 +22,13 @@ function kindsOf(record: TaskRecord | undefined): readonly string[] {
     ...(spec.account ? ["task of a person"] : []),
     ...(spec.cwd ? [spec.environment["HERE"] ? "task of --here" : "task with a cwd"] : []),
     ...(isAlwaysRun(spec) ? ["@always run"] : []),
+    ...(spec.data ? [`${readerOf(record)} with data`] : []),
   ];
+}
+
+function readerOf({ decided: { spec } }: TaskRecord): string {
+  if (spec.member) return spec.member.gang ? "gang member" : "array member";
+  return spec.schedule ? "scheduled run" : "task";
 }
 
 /** The counts to which the preemption of this task adds. */
@@ -54,6 +61,7 @@ export function watchOf(
   }
 
   return {
+    data: dataWatchOf(judge, trace, machine),
     started(request) {
       count("command starts", () => `${request.id}/${request.attempt}`);
       if (request.sparesDescendants) count("crontab job starts", () => request.id);
@@ -69,6 +77,7 @@ export function watchOf(
       }
       if (isLastPreempted(request.id)) count("start after a preemption", () => request.id);
       judge.started(machine(), request);
+      damageIfDue(judge, trace, machine(), request, "start");
       if ("SAVES" in request.environment) {
         const files = machine().files();
         if (statePath in files.contents(request.id))
@@ -83,6 +92,7 @@ export function watchOf(
         const how = end === undefined ? "cut" : `${end.cause} ${end.exitCode ?? end.signal}`;
         return `${request.id}/${request.attempt} ${how}`;
       });
+      damageIfDue(judge, trace, machine(), request, "end");
       judge.ended(machine(), request, end);
       if (!isLastPreempted(request.id)) return;
       for (const what of preemptionCounts(machine().disk().get("task", request.id)))

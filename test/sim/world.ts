@@ -66,6 +66,8 @@ export interface World extends Cluster {
   isCalm: boolean;
   /** A contest has begun. Its time limits leave no room for anti-entropy to repair lost news. */
   isContested: boolean;
+  /** All machines are suspended, and users and faults pause. */
+  isNight: boolean;
 }
 
 /**
@@ -124,7 +126,7 @@ export function createWorld(
   const sent = refusalWatchOf(judge);
   const network = createSimNetwork({ timeline, chance, weather, trace, voices, sent });
   const ground = { timeline, chance, weather, network, trace };
-  const size = plan?.machines ?? chance.pick([1, 2, 3, 3, 3, 4, 5, 5, 7, 9]);
+  const size = plan?.machines ?? chance.pick(additions.sizes);
   const areClocksWild = plan === undefined && chance.holds(0.3);
   // Every tenth seed brings each record to its stored form and back, which takes its time.
   const asStored = chance.holds(0.1) ? throughBytes : (operation: StoreOperation) => operation;
@@ -147,7 +149,7 @@ export function createWorld(
         name,
         ...equipmentOf(chance, name, plan, types, hasContest),
         aheadMs: (chance.float() * 2 - 1) * (areClocksWild ? anHourMs : 100),
-        clockRate: 0.98 + chance.float() * 0.04,
+        clockRate: 1 - additions.clockDrift + chance.float() * 2 * additions.clockDrift,
         seeds: (self) => (isFounder(self) ? [] : seedsOf(self).map(network.addressOf)),
         asStored,
         accounts: createFakeAccounts(undefined, (path) => hasDirectory(name, path)),
@@ -191,6 +193,7 @@ export function createWorld(
     addTemporary: (name, settings) => addTemporary(world, machines, name, settings),
     isCalm: false,
     isContested: false,
+    isNight: false,
   };
   return world;
 }
@@ -227,6 +230,8 @@ export function additionsOf(seed: number | undefined) {
   const isRandom = seed !== undefined;
   const hasPreemption = isRandom && seed % 17 < 3;
   return {
+    sizes: [1, 2, 3, 3, 3, 4, 5, 5, 7, 9],
+    clockDrift: 0.02,
     hasPreemption,
     gpusPerOwner: hasPreemption ? [2, 3, undefined][seed % 17] : undefined,
     hasContest: isRandom && seed % 33 < 8,

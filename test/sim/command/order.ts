@@ -38,6 +38,7 @@ export const usage = `Simulate clusters in virtual time and check Blanket's guar
                 directories: as liveness, with tasks of --cwd and --here
                 disasters: groups and pools, until most disks are lost; then recover
                 lab: owners compete for the GPUs of unequal nodes, and daemons restart
+                data: as liveness, with data sets, the tasks that read them, and small disks
   --trace       print every event
   --bug NAME    plant a flaw before the run (names below)
   --story NAME  run a scripted scenario from test/sim/stories instead of random faults
@@ -99,6 +100,7 @@ const modes = [
   "directories",
   "disasters",
   "lab",
+  "data",
 ] as const;
 
 function modeOf(mode = "liveness"): Mode {

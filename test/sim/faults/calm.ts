@@ -29,6 +29,7 @@ export function calm(world: World): void {
     disk.fault = undefined;
     disk.slowness = 1;
     machine.setFreeBytes(hostStatus.disk.freeBytes);
+    machine.setDiskBytes(undefined);
     const keeper = machine.keeper();
     keeper.isRefusing = false;
     keeper.hurry((id) => isStopping(machines, id) || isMarked(machine, id));

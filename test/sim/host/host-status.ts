@@ -14,14 +14,20 @@ const noticeMs = 2_500;
 /** As docs/monitoring.md has it for a disk of this size. */
 const shortBytes = 2 ** 30;
 
-export function createSimHost(now: () => number) {
+export function createSimHost({ now }: { now(): number }, dataBytes: () => number) {
+  let totalBytes: number | undefined;
   let status = hostStatus;
   let shortage: { readonly since: number; isNoticed: boolean } | undefined;
   return {
     read(diskAgeMsMax?: number) {
       // A daemon that is frozen reads nothing.
       if (shortage && diskAgeMsMax === 0) shortage.isNoticed ||= now() > shortage.since + noticeMs;
-      return status;
+      if (totalBytes === undefined) return status;
+      const freeBytes = shortage ? 0 : Math.max(0, totalBytes - dataBytes());
+      return { ...status, disk: { freeBytes, totalBytes } };
+    },
+    setDiskBytes(bytes: number | undefined): void {
+      totalBytes = bytes;
     },
     setFreeBytes(freeBytes: number): void {
       status = { ...status, disk: { ...status.disk, freeBytes } };

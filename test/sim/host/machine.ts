@@ -10,7 +10,6 @@ import type { Control } from "../../../src/ports/control/control.ts";
 import type { Runner } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createFakeAccounts } from "../../doubles/accounts.ts";
-import { createMemoryDataStore, type MemoryDataStore } from "../../doubles/memory-data-store.ts";
 import { createMemoryFiles, type MemoryFiles } from "../../doubles/memory-files.ts";
 import { createPlainMetrics, type PlainMetrics } from "../../doubles/plain-metrics.ts";
 import { createSeededRandom } from "../../doubles/seeded-random.ts";
@@ -26,6 +25,7 @@ import { createHostClock, type HostClock } from "./host-clock.ts";
 import { createSimHost, hostPorts } from "./host-status.ts";
 import type { MachineOptions } from "./machine-options.ts";
 import { createSimCalendar } from "./sim-calendar.ts";
+import { createSimData, type DataWatch, type SimData } from "./sim-data.ts";
 import { createSimDisk, type SimDisk } from "./sim-disk.ts";
 import { onDisk } from "./sim-files.ts";
 import { createSimKeeper, type SimKeeper } from "./sim-keeper.ts";
@@ -57,10 +57,12 @@ export interface Machine {
   readonly disk: () => SimDisk;
   /** Changes the free space that the machine reports. Writes still succeed. */
   setFreeBytes(freeBytes: number): void;
+  /** Gives it a disk that data sets can fill, or the usual large one. */
+  setDiskBytes(totalBytes: number | undefined): void;
   /** Set while it is short of space and its daemon has had time to notice. New each time. */
   noticedShortage(): object | undefined;
   readonly files: () => MemoryFiles;
-  readonly data: () => MemoryDataStore;
+  readonly data: () => SimData;
   /** The items of packs that have started on it. */
   readonly itemRuns: readonly ItemRun[];
   readonly keeper: () => SimKeeper;
@@ -127,6 +129,7 @@ export interface MachineWatch extends Witness {
   synced(operations: readonly StoreOperation[]): void;
   /** An exception that ends a real process. */
   crashed(error: unknown): void;
+  readonly data?: DataWatch;
 }
 
 /** What a machine has, unless it is given something else. */
@@ -156,8 +159,8 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   const packs = createSimPacks(watch, () => files);
   let keeper = newKeeper();
   let files = createMemoryFiles({ clock });
-  let data = createMemoryDataStore({ clock });
-  const host = createSimHost(() => timeline.now());
+  let data = createSimData(clock, chance, watch.data);
+  const host = createSimHost(timeline, () => data.usedBytes());
   let isOn = true;
   let isSuspended = false;
   let daemon: Daemon | undefined;
@@ -203,7 +206,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
         options,
       ),
       files: onDisk(files, disk, process, options),
-      data,
+      data: data.open(disk, process),
       types: createSimTypes(options.types),
       log,
       metrics,
@@ -283,6 +286,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     capacity,
     disk: () => disk,
     setFreeBytes: host.setFreeBytes,
+    setDiskBytes: host.setDiskBytes,
     noticedShortage: host.noticedShortage,
     files: () => files,
     data: () => data,
@@ -342,13 +346,14 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       weather.setPower(name, false);
       if (daemon !== undefined) end(daemon);
       keeper.cutPower();
+      data.cutPower();
     },
     loseDisk() {
       identity += 1;
       disk = createSimDisk(chance, watch.synced);
       keeper = newKeeper();
       files = createMemoryFiles({ clock });
-      data = createMemoryDataStore({ clock });
+      data = createSimData(clock, chance, watch.data);
     },
     loseKey() {
       if (daemon !== undefined) return;

@@ -3,6 +3,7 @@ import type { Value } from "../../../src/core/register/value.ts";
 import { isFinal, type TaskState } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { hasCome, holderOf, type Cluster } from "../cluster.ts";
+import { needsRemovedVersion } from "../data/records.ts";
 import type { Machine } from "../host/machine.ts";
 import { lacksQuorum } from "./copies.ts";
 import type { GroupJudge } from "./group-judge.ts";
@@ -91,7 +92,10 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
     facts.runs.some(({ attempt, machine }) => showsAttempt(task, attempt, machine.name)),
   SUCCESS: (answer) => endOf(answer)?.exitCode === 0,
   ERROR: (answer) =>
-    (endOf(answer)?.exitCode ?? 0) !== 0 || lacksFile(answer) || lacksCheckpoint(answer),
+    (endOf(answer)?.exitCode ?? 0) !== 0 ||
+    lacksFile(answer) ||
+    lacksCheckpoint(answer) ||
+    (endOf(answer) === undefined && needsRemovedVersion(answer.cluster, answer.facts.id)),
   TIMEDOUT: (answer) => endOf(answer)?.cause === "timedout",
   STOPPED: (answer) =>
     answer.facts.isStopAsked || isPreemptedLate(answer) || isStoppedStray(answer),

@@ -9,6 +9,7 @@ import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { type Cluster, holderOf, keySpace } from "../cluster.ts";
+import { createDataJudge, type DataJudge } from "../data/data-judge.ts";
 import type { Machine } from "../host/machine.ts";
 import { acceptanceFault } from "./acceptance.ts";
 import { createAmendJudge } from "./amend-rules.ts";
@@ -43,6 +44,7 @@ import { createWitnesses } from "./witnesses.ts";
 export interface Judge {
   readonly tasks: TaskBook;
   readonly groups: Pick<GroupJudge, "answerSent" | "rerunAsked">;
+  readonly data: DataJudge;
   /** The runs that schedules have decided, unless a quorum of their voters lost their disks. */
   decidedRuns(): readonly TaskId[];
   /** Also if the task has been taken over since. */
@@ -109,6 +111,7 @@ export function createJudge(cluster: Cluster): Judge {
   const amendments = createAmendJudge(votes);
   const preemptionFault = createPreemptionRule(tasks, votes);
   const hookFault = createHookRule(votes.isForgotten);
+  const data = createDataJudge(cluster, votes.isForgotten);
   const stays = createStayRule(tasks);
   /** Ids of started tasks by submission, and how many there may be. */
   const startedFor = new Map<string, Set<string>>();
@@ -142,6 +145,7 @@ export function createJudge(cluster: Cluster): Judge {
   return {
     tasks,
     groups,
+    data,
     decidedRuns: () =>
       [...schedules.runs].flatMap((ids) => (ids.some(votes.isForgotten) ? [] : [ids[0]])),
     hasLostQuorum: votes.isForgotten,
@@ -175,6 +179,7 @@ export function createJudge(cluster: Cluster): Judge {
           shareFault(machine, id)
         );
       });
+      hold(`${machine.name} starts ${id}`, () => data.started(machine, request));
       hours.started(machine, request);
       const mark = request.environment["EDIT"];
       const node = claimantOf(machine, id);
@@ -225,6 +230,7 @@ export function createJudge(cluster: Cluster): Judge {
       );
       hold(`${machine.name} writes`, () => preemptionFault(machine, records));
       hold(`${machine.name} writes`, () => isolationFault(machine, records));
+      hold(`${machine.name} writes`, () => data.stored(machine, records));
       hold(`${machine.name} writes`, () => stays.synced(operations));
       hold(`${machine.name} writes`, () => hours.synced(machine, operations));
     },

@@ -4,6 +4,7 @@ import { quorum } from "../../../src/core/register/value.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { holderOf, keySpace, votersOf, type Cluster } from "../cluster.ts";
+import { needsLostRecord } from "../data/records.ts";
 import type { Machine } from "../host/machine.ts";
 import { lacksCleanup } from "./cleanup-judge.ts";
 import {
@@ -150,6 +151,7 @@ function mayStay(
     after.some((each) => each.id === task.id && !each.ended);
   if (awaitsUnreadable(view, machine, cluster) || awaitsLostRound(cluster, id)) return true;
   if (state !== "HELD" && (group !== null || state === "BLOCKED")) return open.some(isAwaited);
+  if (state === "WAITING" && needsLostRecord(cluster, id)) return true;
   if (state === "WAITING" && awaitsStuckGroup(view, cluster, open)) return true;
   return cannotStart(view, machine, cluster, lists) || isBehindStuckGang(view, cluster, open);
 }

@@ -23,7 +23,21 @@ export async function requestBulk(
     if (peer.bulk === undefined) throw unreachable(to);
     return peer.bulk(from.id, head, signal);
   });
-  return { head: answer.head, body: carried(deps, from, peer, signal, answer.body) };
+  const isData = (head as { kind?: unknown } | undefined)?.kind === "data";
+  const body = isData ? inPieces(answer.body) : answer.body;
+  return { head: answer.head, body: carried(deps, from, peer, signal, body) };
+}
+
+const dataPieceBytes = 1_500;
+
+/** A simulated data set fits in one chunk, and its transfer could then never break in a file. */
+export async function* inPieces(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    for (let start = 0; start < chunk.length; start += dataPieceBytes)
+      yield chunk.subarray(start, start + dataPieceBytes);
+  }
 }
 
 async function* carried(

@@ -3,6 +3,7 @@ import { chainBugs } from "./chain-bugs.ts";
 import { changeBugs } from "./change-bugs.ts";
 import { checkpointBugs } from "./checkpoint-bugs.ts";
 import { cleanupBugs } from "./cleanup-bugs.ts";
+import { dataBugs } from "./data-bugs.ts";
 import { gangBugs } from "./gang-bugs.ts";
 import { groupBugs } from "./group-bugs.ts";
 import { homeBugs } from "./home-bugs.ts";
@@ -53,6 +54,7 @@ export const bugs: Bugs = {
   ...loadBugs,
   ...transferBugs,
   ...latecomerBugs,
+  ...dataBugs,
 };
 
 export const bugNames = Object.keys(bugs);

@@ -6,6 +6,7 @@ import { backupStories } from "./backup-stories.ts";
 import { chainStories } from "./chain-stories.ts";
 import { changeStories } from "./change-stories.ts";
 import { clockStories } from "./clock-stories.ts";
+import { dataStories } from "./data-stories.ts";
 import { diskStories } from "./disk-stories.ts";
 import { gangStories } from "./gang-stories.ts";
 import { groupStories } from "./group-stories.ts";
@@ -49,6 +50,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...preemptionStories,
   ...loadStories,
   ...backupStories,
+  ...dataStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */

@@ -24,6 +24,8 @@ const refusals: ReadonlySet<string> = new Set([
   "SCHEDULE_UNKNOWN",
   "HOOK_UNKNOWN",
   "HOOK_UNAVAILABLE",
+  "DATA_UNKNOWN",
+  "DATA_IN_USE",
   // An edit whose time goes with another one that the user had not seen.
   "FIELD_INVALID",
 ]);

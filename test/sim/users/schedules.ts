@@ -7,6 +7,7 @@ import {
 } from "../../../src/core/spec/schedule-definition.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
+import { anyUses } from "../data/data-users.ts";
 import { beginning } from "../host/host-clock.ts";
 import { environmentOf } from "../host/program.ts";
 import { disputedZone } from "../host/sim-calendar.ts";
@@ -79,7 +80,7 @@ export function createScheduleUsers(world: World, client: Client): ScheduleUsers
     const setPaused = (paused: boolean) => (control: Control) =>
       control.editSchedule(name, async (definition) => ({ definition, paused }), by);
     if (draw < 0.45) {
-      const definition = anyDefinition(world, name, by);
+      const definition = reading(world, anyDefinition(world, name, by));
       ask("set", name, (control) => control.setSchedule(name, { definition }, by));
     } else if (draw < 0.55) ask("pause", name, setPaused(true));
     else if (draw < 0.72) ask("resume", name, setPaused(false));
@@ -123,6 +124,12 @@ const heldMs = 30_000;
 
 function nowOf({ timeline }: World): number {
   return Math.floor(beginning + timeline.now());
+}
+
+/** Its runs read data sets, if there are any. */
+function reading(world: World, definition: ScheduleDefinition): ScheduleDefinition {
+  if (world.judge.data.existing().length === 0) return definition;
+  return { ...definition, task: { ...definition.task, data: anyUses(world) } };
 }
 
 function anyDefinition(world: World, name: Name, mark: string): ScheduleDefinition {
