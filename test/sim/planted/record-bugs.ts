@@ -19,7 +19,7 @@ export const recordBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/checked-spec.ts",
-        text: "context?.stays ? staying(spec) : spec",
+        text: "context.stays ? staying(spec) : spec",
         fault: "spec",
       },
     ],
