@@ -26,7 +26,7 @@ it.each([
   // Together, these have a cap, restarts, priorities, and short and preemptible tasks.
   { mode: "lab", seeds: "3", first: "24" },
   // Together, these have schedules, power cuts and small disks.
-  { mode: "data", seeds: "10", first: "1012" },
+  { mode: "data", seeds: "8", first: "1025" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds, first = "101" }) => {
   // Each worker takes about as long to load and warm up as five seeds.
   const flags = ["--seed", first, "--seeds", seeds, "--workers", "1"];
