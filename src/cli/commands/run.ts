@@ -83,7 +83,7 @@ export class Run extends Command {
   };
   static override flags = oclifFlags(runFlags);
   static override usualFlags = {
-    Input: ["file", "data", "env", "cwd", "interactive"],
+    Input: ["file", "env", "cwd", "interactive"],
     Limits: ["tags", "gpus", "cpus", "memory", "timeout", "retries"],
     Arrays: ["array", "matrix", "each"],
     Result: ["name", "wait", "follow", "get"],
