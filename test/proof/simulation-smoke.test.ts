@@ -84,7 +84,7 @@ const firstSeeds: Readonly<Record<string, string>> = {
   "unfinished-path-forgotten": "10",
   "untimed-at-any-time": "9",
   // Labs with many gangs and preemptible tasks, and one with a cap and restarts.
-  "gang-room-closed": "31",
+  "gang-room-closed": "15",
   "gang-preempts-early": "24",
   "restart-frees-cap": "14",
   // Several machines with small disks, and a version with two equal files.
