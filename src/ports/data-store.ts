@@ -53,7 +53,7 @@ export interface ResultEntry extends DataFile {
 
 export interface ListedResults {
   readonly files: readonly ResultEntry[];
-  /** The paths of the `.env` files, which are taken only if they are named. */
+  /** The paths of each `.git` and `.env`, which are taken only if they are named. */
   readonly leftOut: readonly string[];
   read(file: ResultEntry, offset: number): AsyncIterable<Uint8Array>;
 }

@@ -69,6 +69,7 @@ test("a directory comes back with its links followed, its odd names and its mode
   const root = await directoryWith({
     ".gitignore": "*",
     ".env": "KEY=1",
+    "a/.git/config": "password",
     "a/run": "same",
     "a.b": "same",
     "a0/zero": "",
@@ -84,7 +85,9 @@ test("a directory comes back with its links followed, its odd names and its mode
 
   const put = await blanket("data", "put", "odd", root);
   expect(put).toMatchObject({ code: 0, out: "odd@1\n" });
-  expect(put.err).toMatch(/not sending \.env.*\nodd@1 was stored: 9 files.*kept by rabbit/);
+  expect(put.err).toMatch(
+    /not sending \.env.* a\/\.git\/.*\nodd@1 was stored: 9 files.*kept by rabbit/,
+  );
   expect(await client.putData("odd", root)).toMatchObject({ version: 1, created: false });
   expect((await output("data", "ls", "odd", "--files")).split("\n")).toEqual([
     ...String.raw`.gitignore a.b a/run a0/zero caf\xe9 empty/ linked/1 model`.split(" "),
@@ -95,7 +98,7 @@ test("a directory comes back with its links followed, its odd names and its mode
 
   const saved = join(await tempDirectory(), "new");
   await output("data", "get", "odd", saved);
-  execFileSync("diff", ["-r", "-x", ".env", root, saved]);
+  execFileSync("diff", ["-r", "-x", ".env", "-x", ".git", root, saved]);
   const modeOf = (path: string) => fs.lstatSync(join(saved, path)).mode & 0o170700;
   expect(["a/run", "a.b", "model"].map(modeOf)).toEqual([0o100700, 0o100600, 0o100600]);
   expect(await client.getData("odd", saved)).toMatchObject({ savedFiles: 0, receivedBytes: 0 });

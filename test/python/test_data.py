@@ -9,6 +9,7 @@ from blanket_client import BlanketError
 # The last two names sort differently by code points and by UTF-16 code units.
 SCRIPT = r"""mkdir -p out/empty out/a && cd out && seq 300000 > a/big && cp a/big twin && : > none
 echo true > run && chmod +x run && ln -s a/big link && echo key > .env
+mkdir .git && echo password > .git/config
 for name in a.b 'q"\t' 'caf\351' '\357\274\241' '\360\237\220\270'; do
   echo "$name" > "$(printf "$name")"
 done"""
@@ -18,7 +19,7 @@ def contents(root):
     return {
         path.relative_to(root): path.is_file() and (path.read_bytes(), os.access(path, os.X_OK))
         for path in Path(root).rglob("*")
-        if path.name != ".env"
+        if {".env", ".git"}.isdisjoint(path.parts)
     }
 
 

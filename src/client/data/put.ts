@@ -31,7 +31,7 @@ export interface StoredData extends DataVersionView {
   readonly created: boolean;
   /** The content that this call sent. */
   readonly sentBytes: number;
-  /** The `.env` files that were not sent. */
+  /** Each `.git` and `.env`, which were not sent. */
   readonly leftOut: readonly string[];
   readonly warnings: readonly string[];
 }

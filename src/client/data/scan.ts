@@ -102,8 +102,10 @@ async function list(walk: Walk, outer: Folder): Promise<void> {
   const countBefore = walk.paths.length;
   for (const name of names) {
     const path = prefix + name;
-    if (name.endsWith("/")) await list(walk, { prefix: path, chain, isTracked });
-    else if (privateKind(name, false, () => isTracked(path)) === "dotenv") walk.leftOut.push(path);
+    const isDirectory = name.endsWith("/");
+    const kind = privateKind(name.replace(/\/$/, ""), isDirectory, () => isTracked(path));
+    if (kind !== undefined) walk.leftOut.push(path);
+    else if (isDirectory) await list(walk, { prefix: path, chain, isTracked });
     else walk.paths.push(path);
   }
   if (walk.paths.length === countBefore && prefix !== "") walk.paths.push(prefix);

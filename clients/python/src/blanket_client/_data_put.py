@@ -76,12 +76,13 @@ class Source:
         for name in names:
             inner, path = os.path.join(local, name), prefix + name
             seen = os.stat(inner)
-            if stat.S_ISDIR(seen.st_mode):
+            is_directory = stat.S_ISDIR(seen.st_mode)
+            if private_kind(name, is_directory, partial(is_tracked, path)):
+                self.left_out.append(path)
+            elif is_directory:
                 if any(os.path.samestat(seen, above) for above in chain):
                     raise _cannot_put(inner, "it is a cycle of links")
                 self._list(inner, f"{path}/", [*chain, seen], is_tracked)
-            elif private_kind(name, False, partial(is_tracked, path)) == "dotenv":
-                self.left_out.append(path)
             else:
                 self._add(path, inner, seen)
         if prefix and len(self.entries) == count_before:

@@ -90,7 +90,10 @@ async function visit(walk: Walk, { path, source }: Place, above: readonly string
     if (above.includes(real)) throw refused(source, "is a link to a directory that contains it");
     return visit(walk, { path, source: real }, above);
   }
-  if (found.isFile()) return visitFile(walk, { path, source }, found, above.length === 0);
+  const isNamed = above.length === 0;
+  if (!isNamed && privateKind(posix.basename(path), found.isDirectory(), () => false) !== undefined)
+    return void walk.leftOut.push(path);
+  if (found.isFile()) return add(walk, { path, source }, found);
   if (!found.isDirectory()) throw refused(source, "is a pipe, a socket or a device");
   const countBefore = walk.entries.length;
   for (const name of await reading(walk, source, tree.names(source))) {
@@ -101,12 +104,6 @@ async function visit(walk: Walk, { path, source }: Place, above: readonly string
   // Blanket has made the directories that lead to a data set.
   if (!walk.dataPaths.some((each) => isWithin(each, source)))
     add(walk, { path: `${path}/`, source }, found);
-}
-
-function visitFile(walk: Walk, entry: Place, found: Stats, isNamed: boolean): void {
-  const kind = privateKind(posix.basename(entry.path), false, () => isNamed);
-  if (kind === "dotenv") walk.leftOut.push(entry.path);
-  else add(walk, entry, found);
 }
 
 function add({ entries }: Walk, entry: Place, found: Stats): void {

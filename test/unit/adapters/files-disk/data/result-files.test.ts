@@ -43,10 +43,12 @@ test("lists files and empty directories, without Blanket's files and links to da
   expect(await text(read(files[0], 2))).toBe("ogs\n");
 });
 
-test("takes a .env file only if it is named", async () => {
-  const { list, paths } = await resultsOf("mkdir app; touch app/.env model");
+test("takes .env and .git only if it is named", async () => {
+  const { list, paths } = await resultsOf(
+    "mkdir -p app/.git; touch app/.env app/.git/config model",
+  );
   expect(await paths()).toEqual(["app/", "model"]);
-  expect((await list()).leftOut).toEqual(["app/.env"]);
+  expect((await list()).leftOut).toEqual(["app/.env", "app/.git"]);
   expect(await paths("app/.env")).toEqual([".env"]);
 });
 
