@@ -249,7 +249,3 @@ export async function advanceUpload<T>(
   if (result.kind === "kept") return record({ ...upload, ...result });
   return { state: "copying", node: members.nameOf(result.node), missingBytes: result.missingBytes };
 }
-
-export async function* chunksOfBytes(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes;
-}
