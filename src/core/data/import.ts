@@ -6,7 +6,6 @@ import { hasNul, shownName } from "../file-name.ts";
 import { shortIdDigits, type TaskId } from "../ids.ts";
 import { resultFileName } from "../output/result.ts";
 import { isReservedPath } from "../output/upload-path.ts";
-import { manifestPrefix } from "../pack/report.ts";
 import { tablesDirectory } from "../spec/group-files.ts";
 import { isGroup } from "../spec/kinds.ts";
 import type { TaskSpec } from "../spec/spec.ts";
@@ -40,8 +39,7 @@ export function resultPath(given: string): string {
 /** Whether Blanket wrote it into the task's directory, or reads it from there. */
 export function isBlanketFile(path: string): boolean {
   const [name = ""] = path.split("/");
-  if (name === resultFileName || name === tablesDirectory) return true;
-  return isReservedPath(name) || name.startsWith(manifestPrefix);
+  return name === resultFileName || name === tablesDirectory || isReservedPath(name);
 }
 
 /** @throws FIELD_INVALID, TRANSITION_ILLEGAL */
