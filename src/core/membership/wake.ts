@@ -56,7 +56,7 @@ export function isPausedFor(wake: Wake, needs: string, now: number): boolean {
   return isPaused(wake, now) && (wake.declined?.includes(needs) ?? true);
 }
 
-function isPaused({ state, until }: Wake, now: number): boolean {
+export function isPaused({ state, until }: Wake, now: number): boolean {
   return (state === "no-answer" || state === "took-nothing") && now < until;
 }
 

@@ -47,6 +47,8 @@ export interface DataTrees {
   unpin(tree: DataTree): void;
   /** Whether it is pinned or being filled. */
   isBusy(tree: DataTree): boolean;
+  /** Whether files are arriving, being stored or being sent, or just were. */
+  isMoving(): boolean;
   /**
    * Begins or continues to fill the tree. Undefined if it is whole. Each call keeps it busy for a
    * while. @throws UPLOAD_TOO_LARGE if the disk has no room for it
@@ -78,12 +80,18 @@ interface State {
   readonly pinnedUntil: Map<DataTree, number>;
   readonly locks: KeyedQueue<DataTree>;
   readonly listeners: Parameters<DataTrees["onChange"]>[0][];
+  /** When a chunk last came or went (monotonic). */
+  movedAt: number;
+  /** The trees that are being prepared or synced. */
+  storing: number;
 }
 
 /** Far longer than it takes to decide a record. */
 const pinMs = 2 * 60_000;
 /** After that, a transfer continues only after the node has read the files that have arrived. */
 const openMs = 10 * 60_000;
+/** Bridges a slow link, and the pauses between the requests of one transfer. */
+const movingMs = 30_000;
 /** A new tree looks for its files in this many of those that were used last. */
 const lendersMax = 3;
 
@@ -96,6 +104,8 @@ export function createDataTrees(deps: TreesDeps): DataTrees {
     pinnedUntil: new Map(),
     locks: createKeyedQueue(),
     listeners: [],
+    movedAt: -Infinity,
+    storing: 0,
   };
   const { stored, open, pinnedUntil, locks } = state;
   const isBusy = (tree: DataTree): boolean =>
@@ -119,8 +129,10 @@ export function createDataTrees(deps: TreesDeps): DataTrees {
     pin: (tree) => void pinnedUntil.set(tree, clock.monotonic() + pinMs),
     unpin: (tree) => void pinnedUntil.delete(tree),
     isBusy,
+    isMoving: () => state.storing > 0 || clock.monotonic() < state.movedAt + movingMs,
     fill: (tree, manifest) => fill(state, tree, manifest),
-    read: (tree, manifest, wanted) => encodeFrames(framesOf(state, tree, manifest, wanted)),
+    read: (tree, manifest, wanted) =>
+      moving(state, encodeFrames(framesOf(state, tree, manifest, wanted))),
     check: (tree) => locks.run(tree, () => check(state, tree)),
     remove: async (tree, mayGo) =>
       !isBusy(tree) &&
@@ -147,6 +159,18 @@ async function discard(state: State, tree: DataTree): Promise<void> {
   state.pinnedUntil.delete(tree);
 }
 
+async function* moving(state: State, stream: AsyncIterable<Uint8Array>) {
+  for await (const chunk of stream) {
+    state.movedAt = state.deps.ports.clock.monotonic();
+    yield chunk;
+  }
+}
+
+function storing<T>(state: State, tree: DataTree, work: () => Promise<T>): Promise<T> {
+  state.storing += 1;
+  return state.locks.run(tree, work).finally(() => (state.storing -= 1));
+}
+
 function close({ open }: State, tree: DataTree): void {
   open.get(tree)?.cancelClose?.();
   open.delete(tree);
@@ -154,7 +178,7 @@ function close({ open }: State, tree: DataTree): void {
 
 function fill(state: State, tree: DataTree, manifest: LoadedManifest) {
   const entry: Open = state.open.get(tree) ?? {
-    opening: state.locks.run(tree, () => begin(state, tree, manifest)),
+    opening: storing(state, tree, () => begin(state, tree, manifest)),
   };
   entry.cancelClose?.();
   state.open.set(tree, entry);
@@ -239,7 +263,7 @@ function fillingOf(
   async function finish(): Promise<void> {
     const entry = state.open.get(tree);
     try {
-      await state.locks.run(tree, seal);
+      await storing(state, tree, seal);
       const checkedAt = state.stored.get(tree)?.checkedAt || clock.now();
       update(state, tree, { isWhole: true, usedAt: clock.now(), checkedAt });
     } finally {
@@ -261,7 +285,7 @@ function fillingOf(
       goOn();
       return intake.wanted();
     },
-    receive: (stream) => intake.receive(keepingOpen(stream)),
+    receive: (stream) => intake.receive(moving(state, keepingOpen(stream))),
     finish() {
       goOn();
       return (finishing ??= finish());

@@ -4,6 +4,7 @@ import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
+import type { DataTrees } from "../data-trees/trees.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Announce } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -14,6 +15,7 @@ interface StayAwakeDeps {
   readonly replica: Replica;
   readonly runs: Runs;
   readonly copies: Copies;
+  readonly dataTrees: DataTrees;
   readonly announce: Announce;
 }
 
@@ -24,7 +26,8 @@ const lingerMs = 5_000;
 const retryMs = 30_000;
 
 /** An attempt includes the copy of its outputs. A service would keep the machine on for good. */
-function hasWork({ replica, runs, copies }: StayAwakeDeps): boolean {
+function hasWork({ replica, runs, copies, dataTrees }: StayAwakeDeps): boolean {
+  if (dataTrees.isMoving()) return true;
   const specs = runs.all().map(({ id }) => replica.live(id)?.working.decided.spec);
   return specs.some((spec) => spec === undefined || !isAlwaysRun(spec)) || copies.isSending();
 }

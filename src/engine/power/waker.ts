@@ -26,7 +26,13 @@ import {
   type Wakeable,
   wakeableMachines,
 } from "../membership/wakeable.ts";
-import { type DemandDeps, demandsFor, lacksOnlyMachine } from "./demand.ts";
+import {
+  dataInState,
+  type Demand,
+  type DemandDeps,
+  demandsFor,
+  lacksOnlyMachine,
+} from "./demand.ts";
 
 interface WakerDeps extends DemandDeps {
   readonly ports: EnginePorts;
@@ -54,6 +60,7 @@ interface Try {
   readonly wake: Wake;
   /** Undefined if a user has asked for it. */
   readonly task: TaskId | undefined;
+  readonly isForData: boolean;
   packets: number;
   hasCome: boolean;
 }
@@ -165,17 +172,24 @@ function wakeForTasks(state: State): void {
     waitingSince.set(id, since);
     const isDue = demand.isUrgent || now - since >= wakeAfterMs;
     const due = isDue ? demand.machines.filter(isMine) : [];
-    for (const machine of due) begin(state, machine, id);
+    for (const machine of due) begin(state, machine, demand);
     // The next round sees that other tasks can wait for these machines.
     if (due.length > 0) return;
   }
   state.waitingSince = waitingSince;
 }
 
-function begin(state: State, { seen, wake: last }: Wakeable, task: TaskId | undefined): void {
+function begin(state: State, { seen, wake: last }: Wakeable, demand: Demand | undefined): void {
   const { deps } = state;
   const { id, name } = seen.member;
-  const attempt = { wake: begunWake(last, deps.members.time()), task, packets: 0, hasCome: false };
+  const task = demand?.record.id;
+  const attempt = {
+    wake: begunWake(last, deps.members.time()),
+    task,
+    isForData: demand?.isForData === true,
+    packets: 0,
+    hasCome: false,
+  };
   deps.ports.log.info("waking a machine", { node: name, ...(task && { task }) });
   state.tries.set(id, attempt);
   setWake(deps, id, attempt.wake);
@@ -209,11 +223,13 @@ function sendPackets({ ports: { power, log }, members }: WakerDeps, id: NodeId):
   }
 }
 
-/** Whether the machine has taken some task, or the task that woke it no longer needs it. */
-function isServed(deps: WakerDeps, id: NodeId, { task }: Try): boolean {
+/** Whether the machine has taken some task or moves its data, or the task no longer needs it. */
+function isServed(deps: WakerDeps, id: NodeId, { task, isForData }: Try): boolean {
   const { replica } = deps;
   const record = task && replica.live(task)?.published;
   if (record === undefined || !lacksOnlyMachine(deps, record)) return true;
+  if (isForData) return dataInState(deps, record, "stalled").length === 0;
+  if (dataInState(deps, record, "fetching").length > 0) return true;
   return [...replica.rows.bucket("claimed")].some(({ node }) => node === id);
 }
 
