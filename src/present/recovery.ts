@@ -1,10 +1,10 @@
 import { shortIdDigits } from "../core/ids.ts";
-import type { FateView, Recovery } from "../core/membership/removal.ts";
+import type { DataLoss, FateView, Recovery } from "../core/membership/removal.ts";
 import { counted, countText } from "./count.ts";
 
 /** What a recovery does, with a row for each kind of thing that it affects. */
 export function recoveryRows(plan: Recovery): readonly (readonly [action: string, what: string])[] {
-  const { nodes, running, waiting, rerun, givenUp, records, pinned, filesLost } = plan;
+  const { nodes, running, waiting, rerun, givenUp, records, pinned, filesLost, dataLost } = plan;
   const rows = [
     [nodes.length, "remove", `${nodes.join(", ")}, permanently`],
     [running.count, "keep", `${tasks(running)} under way on the remaining nodes`],
@@ -26,8 +26,15 @@ export function recoveryRows(plan: Recovery): readonly (readonly [action: string
     ],
     [givenUp.count, "give up", `${tasks(givenUp)} with an unknown outcome: ${idsOf(givenUp)}`],
     [filesLost, "lose", `the logs, results and outputs of ${counted(filesLost, "ended task")}`],
+    [dataLost?.count ?? 0, "lose", dataLost ? dataLossText(dataLost) : ""],
   ] as const;
   return rows.flatMap(([count, action, what]) => (count > 0 ? [[action, what] as const] : []));
+}
+
+/** For example "2 data set versions (cats@1, cats@2)". */
+export function dataLossText({ count, versions }: DataLoss): string {
+  const named = [...versions, ...(count > versions.length ? ["…"] : [])];
+  return `${counted(count, "data set version")} (${named.join(", ")})`;
 }
 
 /** A removal rejects a node's identity, but anyone with the secret can create another. */

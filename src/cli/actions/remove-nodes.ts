@@ -20,7 +20,7 @@ export async function confirmRemoval(
   const isTerminal = process.stdin.isTTY && process.stderr.isTTY;
   if (isConfirmed || (losses.length === 0 && !isTerminal)) return;
   if (losses.length === 0) say("No task would be stranded or lose its files.");
-  if (preview.stranded + preview.blocked + preview.filesLost > 0) {
+  if (preview.stranded + preview.blocked + preview.filesLost > 0 || preview.dataLost) {
     say(`To avoid that, start ${list} and run \`blanket drain ${names.join(" ")} --evacuate\`.`);
   }
   await confirm(`Permanently remove ${list}?`);

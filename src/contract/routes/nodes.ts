@@ -73,6 +73,7 @@ export const showEvacuation = {
       running: counter("Tasks that it is still running."),
       votes: counter("Records that it still votes on, and its undecided submissions."),
       files: counter("Tasks whose logs, results or uploads it has yet to copy."),
+      data: Type.Optional(counter("Versions of data sets that it has yet to hand over.")),
       problem: Type.Optional(Type.String({ description: "Why it cannot finish now." })),
     }),
   },
@@ -96,6 +97,12 @@ const removalCounts = {
   }),
   pinned: counter("Waiting tasks and schedules that have the `node:` tag of one of the nodes."),
   filesLost: counter("Ended tasks whose logs and results exist only on the nodes."),
+  dataLost: Type.Optional(
+    Type.Object({
+      count: counter("Versions of data sets that exist only on the nodes."),
+      versions: Type.Array(Type.String(), { description: "The first 10, as `NAME@VERSION`." }),
+    }),
+  ),
   scheduleLosses: Type.Optional(
     Type.Array(
       Type.Object({
@@ -164,6 +171,7 @@ const Recovery = Type.Object({
   records: removalCounts.strandedRecords,
   pinned: removalCounts.pinned,
   filesLost: removalCounts.filesLost,
+  dataLost: removalCounts.dataLost,
   remaining: counter("Tasks and records that are not settled yet. If not 0, repeat the request."),
 });
 

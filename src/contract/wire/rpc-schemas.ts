@@ -362,6 +362,7 @@ export const answer = Type.Union([
       running: count,
       votes: count,
       files: count,
+      data: Type.Optional(count),
       problem: Type.Optional(text),
     }),
   }),

@@ -16,8 +16,15 @@ export interface RemovalPreview {
   readonly pinned: number;
   /** Ended tasks whose logs and results exist only on these nodes. */
   readonly filesLost: number;
-  /** Omitted if there are none. */
+  /** Omitted if there are none, like the next. */
+  readonly dataLost?: DataLoss;
   readonly scheduleLosses?: readonly ScheduleLoss[];
+}
+
+/** The versions of data sets that exist only on some nodes, and the first few as `NAME@VERSION`. */
+export interface DataLoss {
+  readonly count: number;
+  readonly versions: readonly string[];
 }
 
 /** A task type or a channel that no remaining live node has, and the schedules that use it. */
@@ -43,6 +50,8 @@ export interface EvacuationProgress {
   readonly votes: number;
   /** Tasks whose logs, results or uploads it has yet to copy. */
   readonly files: number;
+  /** Versions of data sets that it has yet to hand over. Omitted if there are none. */
+  readonly data?: number;
   /** Why it cannot finish without an operator. */
   readonly problem?: string;
 }
@@ -71,6 +80,7 @@ export interface Recovery extends Readonly<Record<Fate, FateView>> {
   readonly pinned: number;
   /** Ended tasks whose logs and results existed only on the nodes. */
   readonly filesLost: number;
+  readonly dataLost?: DataLoss;
   /** The tasks and records that are not settled yet. */
   readonly remaining: number;
 }

@@ -4,6 +4,7 @@ import { sleep } from "../../core/sleep.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
+import type { DataFetcher } from "../data-trees/fetcher.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
@@ -18,6 +19,7 @@ interface TemporaryLifeDeps extends ProgressDeps {
   readonly startHooks: StartHooks;
   readonly workers: Workers;
   readonly picker: Picker;
+  readonly dataFetcher: DataFetcher;
   readonly announce: Announce;
 }
 
@@ -119,9 +121,11 @@ export function createTemporaryLife(
 }
 
 /** On a slow host, the start and the first claim can each take longer than the idle timeout. */
-function isIdle({ session, runs, workers, picker, members, options }: TemporaryLifeDeps): boolean {
+function isIdle(deps: TemporaryLifeDeps): boolean {
+  const { session, runs, workers, picker, members, options, dataFetcher } = deps;
   if (session.isSyncing || session.served === undefined || runs.count() > 0) return false;
   if (workers.list().some(({ task }) => task !== undefined)) return false;
+  if ([...dataFetcher.transfers().values()].some(({ state }) => state === "fetching")) return false;
   return !picker
     .queues()
     .some(({ front }) => members.preferred(front.needs).includes(options.nodeId));
@@ -209,12 +213,13 @@ function isOverdue({ deps, activeAt, idleTimeoutMs, terminatedAt, graceMs }: Sta
 async function workLeft(deps: TemporaryLifeDeps): Promise<string | undefined> {
   const { session } = deps;
   try {
-    const { isSafe, running, votes, files, problem } = await evacuationProgress(deps);
+    const { isSafe, running, votes, files, data, problem } = await evacuationProgress(deps);
     // A node that has run and accepted nothing has nothing to sync, and need not wait for a peer.
     const isUnused = session.temporary?.hasWorked !== true && session.seq === 0;
     if (isSafe || (isUnused && running + votes === 0)) return undefined;
     const counts = `running tasks: ${running}, votes: ${votes}, tasks with unsent files: ${files}`;
-    return problem === undefined ? counts : `${counts}; ${problem}`;
+    const all = data === undefined ? counts : `${counts}, data set versions: ${data}`;
+    return problem === undefined ? all : `${all}; ${problem}`;
   } catch (error) {
     return errorMessage(error).replace(/\.$/, "");
   }

@@ -34,6 +34,8 @@ export interface Session {
   isDraining: boolean;
   /** The node is being evacuated, which implies `isCordoned`, or it is temporary. */
   isLeaving: boolean;
+  /** By `NAME@VERSION`, why a node has refused a version in the last search for its keepers. */
+  readonly keeperRefusals: Map<string, string>;
   /** The node has joined but not finished its first sync, so an unknown task may exist. */
   isSyncing: boolean;
   /** Since this start, the node has once had all the records of a peer. */
@@ -96,6 +98,7 @@ export function createSession(): Session {
     isCordoned: false,
     isDraining: false,
     isLeaving: false,
+    keeperRefusals: new Map(),
     isSyncing: false,
     isRecovered: false,
     isolationEpoch: 0,

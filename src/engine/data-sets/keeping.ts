@@ -114,11 +114,14 @@ async function repair(deps: KeepingDeps, version: DataVersion, isCurrent: () => 
 }
 
 async function replaceKeepers(deps: KeepingDeps, version: DataVersion, isCurrent: () => boolean) {
-  const { ports, dataIndex, dataTrees } = deps;
+  const { ports, session, dataIndex, dataTrees } = deps;
   const neighbours = dataIndex.versionsOf(version.name).flatMap(({ keepers }) => keepers);
   const search = createKeeperSearch(deps, version, [...new Set(neighbours)]);
   while (isCurrent() && dataTrees.isWhole(version.tree)) {
     const result = await search.ask(version.keepers);
+    const [refusal] = result.kind === "kept" ? search.refusals() : [];
+    if (refusal === undefined) session.keeperRefusals.delete(referenceText(version));
+    else session.keeperRefusals.set(referenceText(version), refusal.replace(/\.$/, ""));
     if (result.kind === "kept") return setKeepers(deps, version, result.keepers);
     await sleep(ports.clock, pollMs);
   }

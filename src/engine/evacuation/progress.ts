@@ -14,9 +14,10 @@ import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import { type DataCopiesDeps, versionsToMove } from "./data-copies.ts";
 import { hasQuorum, openRecords } from "./held-votes.ts";
 
-export interface ProgressDeps {
+export interface ProgressDeps extends DataCopiesDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
@@ -63,16 +64,24 @@ function stayers(members: Members): readonly NodeId[] {
 function count(deps: ProgressDeps): EvacuationProgress {
   const { members, session } = deps;
   const voterSets = heldVoterSets(deps);
+  const versions = versionsToMove(deps);
   const work = {
     running: countRunning(deps),
     votes: voterSets.length + countUndecided(deps),
     files: deps.copies.remaining(),
+    ...(versions.length > 0 && { data: versions.length }),
   };
-  const problem = problemOf(members, voterSets) ?? deps.copies.problem();
+  const problem =
+    problemOf(members, voterSets) ?? deps.copies.problem() ?? dataProblem(session, versions);
   const isDone = Object.values(work).every((left) => left === 0);
   const isCurrent = session.isLeaving && session.isRecovered && session.phase === "ready";
   const isSafe = isDone && isCurrent && problem === undefined;
   return { isSafe, ...work, ...(problem !== undefined && { problem }) };
+}
+
+function dataProblem({ keeperRefusals }: Session, versions: readonly string[]): string | undefined {
+  const version = versions.find((each) => keeperRefusals.has(each));
+  return version && `no other node can keep ${version}: ${keeperRefusals.get(version)}`;
 }
 
 /** The voters of each record that this node votes on. A stranded record needs no node any more. */

@@ -81,7 +81,12 @@ async function planRecovery(deps: RecoverDeps, lost: readonly NodeId[]): Promise
   const { members } = deps;
   const isGone = (id: NodeId): boolean => lost.includes(id) || members.isRetired(id);
   const nodes = lost.filter((id) => !members.isRetired(id));
-  const { strandedRecords: records, pinned, filesLost } = await previewRemoval(deps, nodes);
+  const {
+    strandedRecords: records,
+    pinned,
+    filesLost,
+    dataLost,
+  } = await previewRemoval(deps, nodes);
   const tasks = unfinishedTasks(deps).filter(({ forced }) => !forced);
   if (records > 0 || tasks.some((task) => !hasQuorum(votersOf(task), members.isAlive))) {
     assertAllReachable(members, lost);
@@ -103,6 +108,7 @@ async function planRecovery(deps: RecoverDeps, lost: readonly NodeId[]): Promise
     records,
     pinned,
     filesLost,
+    ...(dataLost && { dataLost }),
     remaining: tasks.length - (byFate.get(undefined)?.length ?? 0) + records,
   };
 }

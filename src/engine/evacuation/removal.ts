@@ -18,10 +18,12 @@ import { type HandoverDeps, noteRemoval } from "../hours/handover.ts";
 import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
+import { type DataCopiesDeps, dataLoss } from "./data-copies.ts";
 import { hasQuorum, movableRecords, openRecords } from "./held-votes.ts";
 import { type ScheduleLossDeps, scheduleLosses } from "./schedule-losses.ts";
 
-export interface RemovalDeps extends ScheduleLossDeps, HandoverDeps {
+export interface RemovalDeps
+  extends ScheduleLossDeps, HandoverDeps, Pick<DataCopiesDeps, "dataIndex" | "dataTrees"> {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -63,6 +65,7 @@ export async function previewRemoval(
     blockedBy: unreachable.map(members.nameOf).toSorted(),
     pinned: countPinned(deps, nodes),
     filesLost: nodes.length === 0 ? 0 : await deps.copies.onlyOn(nodes),
+    ...dataLoss(deps, nodes),
     ...(losses.length > 0 && { scheduleLosses: losses }),
   };
 }

@@ -4,6 +4,7 @@ import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../../core/membership/removal.ts";
 import { stopLossText } from "../../../present/commands.ts";
 import { counted } from "../../../present/count.ts";
+import { dataLossText } from "../../../present/recovery.ts";
 import { scheduleLossTexts } from "../../../present/schedule.ts";
 import { api } from "../../api/request.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
@@ -142,10 +143,11 @@ function useStopLoss({ id, name }: NodeView, isIdle: boolean): string | undefine
 }
 
 function holdingsText(preview: RemovalPreview): string {
-  const { stranded, blocked, filesLost } = preview;
+  const { stranded, blocked, filesLost, dataLost } = preview;
   const needs = [
     stranded + blocked > 0 && `${counted(stranded + blocked, "unfinished task")} will be held`,
     filesLost > 0 && `the logs and results of ${counted(filesLost, "task")} will be unavailable`,
+    dataLost && `${dataLossText(dataLost)} will be unavailable`,
     ...scheduleLossTexts(preview),
   ].filter(Boolean);
   return needs.length === 0 ? "" : ` Until it returns, ${needs.join(" and ")}.`;
@@ -180,6 +182,7 @@ function Evacuation({ node }: { readonly node: NodeView }) {
     data.running > 0 && `${counted(data.running, "task")} running`,
     data.votes > 0 && `${counted(data.votes, "record")} to move`,
     data.files > 0 && `the files of ${counted(data.files, "task")} to copy`,
+    data.data && `${counted(data.data, "data set version")} to copy`,
   ].filter(Boolean);
   return <Progress isDone={false} text={`Evacuating: ${left.join(", ") || "syncing"}.`} />;
 }
