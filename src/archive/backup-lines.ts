@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 
 import {
   type Attachment,
+  attachmentText,
   type BackupEntry,
   backupFormat,
   type BackupHeader,
@@ -14,10 +15,12 @@ import {
   omitted,
   type WithBytes,
 } from "../core/backup/backup.ts";
+import type { DataSet } from "../core/data/data-set.ts";
+import { decodeFrames, encodeFrames, type Frame } from "../core/data/frames.ts";
 import { BlanketError } from "../core/errors.ts";
 import { accountsFeature, namedInputsFeature } from "../core/features.ts";
 import { limits } from "../core/limits.ts";
-import { featuresOfNamed } from "../core/named/named.ts";
+import { featuresOfNamed, valueOf } from "../core/named/named.ts";
 import { lostLinks, type Omissions } from "./omissions.ts";
 import { watchOmissions } from "./watch-omissions.ts";
 
@@ -93,12 +96,19 @@ function count({ counts }: Tally, kind: string): void {
 
 function countAttachment(tally: Tally, head: Attachment): void {
   if (head.kind === "results" && head.namesInputs) tally.requires.add(namedInputsFeature);
+  if (head.kind === "data-version") tally.requires.add(head.kind);
   if (head.kind !== "blob" || head.sha256 !== tally.hours) count(tally, head.kind);
+}
+
+/** The record of a removed data set has only its highest number. */
+function isFreeName(entry: BackupEntry): boolean {
+  if (entry.kind !== "named" || entry.named.kind !== "data-set") return false;
+  return (valueOf(entry.named) as DataSet).owner === undefined;
 }
 
 function countEntry(tally: Tally, entry: BackupEntry): void {
   if (entry.kind === "token" && entry.token.revoked) return;
-  count(tally, entry.kind === "named" ? entry.named.kind : entry.kind);
+  if (!isFreeName(entry)) count(tally, entry.kind === "named" ? entry.named.kind : entry.kind);
   if (entry.kind === "named")
     for (const feature of featuresOfNamed(entry.named)) tally.requires.add(feature);
   if (entry.kind === "token" && entry.token.account) tally.requires.add(accountsFeature);
@@ -128,25 +138,20 @@ async function* attachmentLines(
   { bytes, ...head }: WithBytes,
   tally: Tally,
 ): AsyncGenerator<string> {
-  const what =
-    head.kind === "blob"
-      ? `the file ${head.sha256}`
-      : `the results of ${head.id}, attempt ${head.attempt}`;
+  const what = attachmentText(head);
   const watch = watchOmissions();
-  const hash = createHash("sha256");
   const position = tally.attachments;
   tally.attachments += 1;
   yield textOf(head);
   try {
-    for await (const chunk of head.kind === "blob" ? bytes : watch.through(bytes)) {
-      hash.update(chunk);
+    for await (const chunk of head.kind === "results"
+      ? watch.through(bytes)
+      : checked(head, bytes)) {
       for (let start = 0; start < chunk.length; start += dataBytesMax) {
         const base64 = Buffer.from(chunk.subarray(start, start + dataBytesMax)).toString("base64");
         yield textOf({ kind: "data", base64 });
       }
     }
-    if (head.kind === "blob" && hash.digest("hex") !== head.sha256)
-      throw new Error("it is damaged on this node");
   } catch (error) {
     tally.broken.push(position);
     tally.leftOut.push(
@@ -157,6 +162,29 @@ async function* attachmentLines(
   countAttachment(tally, head);
   const omissions = watch.result();
   if (omissions !== undefined) tally.leftOut.push(...omittedFiles(omissions, what));
+}
+
+function checked(
+  head: Exclude<Attachment, { kind: "results" }>,
+  bytes: AsyncIterable<Uint8Array>,
+): AsyncIterable<Uint8Array> {
+  if (head.kind === "blob") return withHash(bytes, head.sha256, "it is damaged on this node");
+  async function* frames(): AsyncGenerator<Frame> {
+    for await (const frame of decodeFrames(bytes)) {
+      const problem = "a copy of it is damaged; back up again after its repair";
+      yield { ...frame, chunks: withHash(frame.chunks, frame.sha256, problem) };
+    }
+  }
+  return encodeFrames(frames());
+}
+
+async function* withHash(chunks: Frame["chunks"], sha256: string, problem: string) {
+  const hash = createHash("sha256");
+  for await (const chunk of chunks) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  if (hash.digest("hex") !== sha256) throw new Error(problem);
 }
 
 /** The tarball has all that is left of a cut log, and a link's target is no part of the task. */
@@ -195,7 +223,19 @@ export async function verifyBackup(lines: AsyncIterable<string>) {
   return { header, manifest };
 }
 
-const bodyKinds = new Set<unknown>(["task", "token", "named", "blob", "results", "data"]);
+const bodyKinds = new Set<unknown>([
+  "task",
+  "token",
+  "named",
+  "blob",
+  "results",
+  "data-version",
+  "data",
+]);
+
+function isAttachment(line: Line): line is Attachment {
+  return line.kind === "blob" || line.kind === "results" || line.kind === "data-version";
+}
 
 function parse(text: string): Line | undefined {
   try {
@@ -252,7 +292,7 @@ export async function* decodeBackup(
       const line = await from;
       if (line.kind === "manifest") return;
       advance(from);
-      if (line.kind === "blob" || line.kind === "results") {
+      if (isAttachment(line)) {
         current = position += 1;
         if (!broken.has(position)) yield { ...line, bytes: data(position) };
         current = -1;

@@ -1,12 +1,18 @@
 import { Readable } from "node:stream";
 
-import type { BackupEntry, BackupHeader, RestoreCounts } from "../core/backup/backup.ts";
+import type {
+  BackupEntry,
+  BackupHeader,
+  RestoreCounts,
+  SavedVersion,
+} from "../core/backup/backup.ts";
 import { apiOf, noTimeout, requestOf } from "./api/call.ts";
 import { endpoint } from "./api/endpoint.ts";
 import type { Http } from "./http.ts";
 
 interface BackupOptions {
   readonly results?: boolean | undefined;
+  readonly data?: boolean | undefined;
   readonly secrets?: boolean | undefined;
   readonly passphrase?: string | undefined;
   /** The id of the task that takes the backup. */
@@ -16,6 +22,14 @@ interface BackupOptions {
 export interface RestoreSource {
   readonly header: BackupHeader;
   readonly passphrase?: string | undefined;
+}
+
+function streamed(read: () => AsyncIterable<Uint8Array>) {
+  return {
+    headers: { "content-type": "application/octet-stream" },
+    body: { kind: "stream", open: () => Readable.from(read(), { objectMode: false }) },
+    ...noTimeout,
+  } as const;
 }
 
 /** None has a timeout, because the node is silent while it syncs with its peers. */
@@ -35,10 +49,12 @@ export function backupRequests(http: Http) {
     restoreResults: (task: string, attempt: number, read: () => AsyncIterable<Uint8Array>) =>
       http.json({
         ...endpoint("PUT /restore/results/:task/:attempt", { task, attempt: String(attempt) }),
-        headers: { "content-type": "application/octet-stream" },
-        body: { kind: "stream", open: () => Readable.from(read(), { objectMode: false }) },
-        ...noTimeout,
+        ...streamed(read),
       }),
+    restoreData: ({ header }: RestoreSource, entry: SavedVersion) =>
+      api("POST /restore/data", {}, { header, entry }, noTimeout),
+    restoreDataFiles: (version: string, read: () => AsyncIterable<Uint8Array>) =>
+      http.json({ ...endpoint("PUT /restore/data/:version", { version }), ...streamed(read) }),
     resumeRestore: () => api("POST /restore/resume", {}, undefined, noTimeout),
   };
 }

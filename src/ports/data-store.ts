@@ -80,6 +80,8 @@ export interface DataStore {
    * no longer whole.
    */
   check(tree: DataTree, manifest: Manifest): Promise<string | undefined>;
+  /** Whether the content starts like a file of `blanket backup`. Reads only that start. */
+  isBackup(content: AsyncIterable<Uint8Array>): Promise<boolean>;
   /** Sets `usedAt`. Returns false if the tree's directory has gone. */
   touch(tree: DataTree): boolean;
   /**

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 
+import { isBackup } from "../../src/archive/find-backup.ts";
 import { folderOf } from "../../src/core/data/data-set.ts";
 import { type DataFile, isDirectory } from "../../src/core/data/manifest.ts";
 import { BlanketError } from "../../src/core/errors.ts";
@@ -76,6 +77,7 @@ export function createMemoryDataStore({
     results,
     listResults: async () => listingOf(results),
     readers,
+    isBackup,
     pathOf: (tree) => `/memory/datasets/${tree}`,
     list: async () =>
       Array.from(trees, ([tree, { isWhole, usedAt, checkedAt }]) => {

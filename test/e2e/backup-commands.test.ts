@@ -209,6 +209,24 @@ test("an import adds the files that an earlier one lacked", async () => {
   expect(await type(fresh, place, line)).toMatchObject({ code: 0, out: "w\n" });
 });
 
+test("a data set returns with its versions, which share their files, and a task reads it", async () => {
+  const [place, source, fresh] = [await tempDirectory(), await startFresh(), await startFresh()];
+  const puts = `mkdir in; head -c 3000000 /dev/urandom > in/big
+    for n in 1 2 3; do echo $n > in/n; blanket data put cats in; done`;
+  const reads = "blanket run --name reads --in 1h --data cats@2 -- 'cat cats/n'";
+  const saved = await type(source, place, `${puts}; ${reads}; blanket backup saved`);
+  expect(saved).toMatchObject({ code: 0, out: expect.stringContaining("3 data set versions") });
+  expect(lstatSync(join(place, "saved")).size).toBeLessThan(4_000_000);
+
+  const restores = "blanket restore saved; blanket restore saved; blanket restore --resume";
+  const runs =
+    "blanket edit reads --in 0s; blanket wait reads; blanket data get cats out; diff -r in out";
+  const line = `{ ${restores}; ${runs}; } >&2; blanket logs reads`;
+  expect(await type(fresh, place, line)).toMatchObject({ code: 0, out: "2\n" });
+  const copies = globSync(`${fresh.dataDirectory}/datasets/cats/*/big`);
+  expect(copies.map((path) => lstatSync(path).nlink)).toEqual([3, 3, 3]);
+});
+
 test.each(["--scope read", "--scope submit", "--scope submit --types tell"])(
   "a token with %s can neither back up nor restore",
   async (flags) => {

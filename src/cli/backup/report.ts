@@ -11,6 +11,8 @@ const nouns = {
   pause: "paused type",
   token: "access token",
   secret: "secret",
+  "data-set": "data set",
+  "data-version": "data set version",
   blob: "stored file",
   results: "tarball",
 };
@@ -46,6 +48,7 @@ export function reportLeftOut(leftOut: readonly LeftOut[], message: string): voi
 export function sayNotExported(hasDirectory: boolean): void {
   const all = [
     "access tokens and secrets",
+    "data sets",
     "unfinished groups, and tasks that wait for others",
     "the uploads of ended tasks",
     ...(hasDirectory

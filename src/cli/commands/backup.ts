@@ -17,12 +17,12 @@ import { print } from "../terminal/terminal.ts";
 export class Backup extends Command {
   static override summary = "Save the whole cluster to a file.";
   static override description = [
-    "Saves cluster types, schedules, pools, access tokens, secrets, the owners' hours and all tasks, with their uploads, logs and results, while the cluster runs. If anything is missing, it saves the rest, names what is missing, and exits with code 1. See docs/backup.md.",
+    "Saves cluster types, schedules, pools, access tokens, secrets, data sets, the owners' hours and all tasks, with their uploads, logs and results, while the cluster runs. If anything is missing, it saves the rest, names what is missing, and exits with code 1. See docs/backup.md.",
     "Secrets need a passphrase, from BLANKET_BACKUP_PASSPHRASE or a prompt. The rest of the file is not encrypted, and includes the variables of tasks. Needs the admin scope.",
   ].join("\n\n");
   static override examples = [
     "blanket backup cluster.backup",
-    "blanket backup --no-results --no-secrets small.backup",
+    "blanket backup --no-results --no-data --no-secrets small.backup",
   ];
   static override args = {
     file: wordArgument({
@@ -33,6 +33,7 @@ export class Backup extends Command {
   };
   static override flags = oclifFlags({
     "no-results": { kind: "switch", summary: "Leave out logs and result files." },
+    "no-data": { kind: "switch", summary: "Leave out the versions of data sets." },
     "no-secrets": { kind: "switch", summary: "Leave out secrets, and ask for no passphrase." },
     results: { kind: "switch", summary: "Save logs and result files, which is the default." },
     ...connectionFlags,
@@ -47,8 +48,11 @@ export class Backup extends Command {
     const passphrase = hasSecrets ? await readPassphrase(true) : undefined;
     const task = process.env["BLANKET_TASK_ID"];
     const options = { results: !flags["no-results"], passphrase, task };
-    const ask = () =>
-      flags["no-secrets"] ? withoutSecrets(client, options) : client.backup(options);
+    const omissions = {
+      ...(flags["no-secrets"] && { secrets: false }),
+      ...(flags["no-data"] && { data: false }),
+    };
+    const ask = () => backUpWithout(client, options, omissions);
     const lacking = hasSecrets && passphrase === undefined ? [noPassphrase] : [];
     const { file, header, manifest } = await untilStopped(client, () =>
       saveBackup(ask, args.file, lacking),
@@ -73,10 +77,12 @@ const noPassphrase = {
   isMissing: true,
 };
 
-/** A node of the baseline release refuses the field, and leaves out secrets without it. */
-function withoutSecrets(client: Client, options: Parameters<Client["backup"]>[0]) {
-  return client.backup({ ...options, secrets: false }).catch((error: unknown) => {
-    if (!hasCode(error, "FIELD_INVALID")) throw error;
+type Options = Parameters<Client["backup"]>[0];
+
+/** A node of the baseline release refuses these fields, and does the same without them. */
+function backUpWithout(client: Client, options: Options, omissions: Options) {
+  return client.backup({ ...options, ...omissions }).catch((error: unknown) => {
+    if (!hasCode(error, "FIELD_INVALID") || Object.keys(omissions).length === 0) throw error;
     return client.backup(options);
   });
 }

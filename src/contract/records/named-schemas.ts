@@ -151,9 +151,10 @@ const dataSet = Type.Object({
   owner: Type.Optional(text),
   account: Type.Optional(text),
   isShared: flag,
+  isRestored: flag,
 });
 
-const dataVersion = Type.Object({
+export const dataVersion = Type.Object({
   name: text,
   version: count,
   tree: dataTree,

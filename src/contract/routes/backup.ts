@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 
+import { dataRestoreStates } from "../../core/backup/backup.ts";
 import type { Route } from "../rest/route.ts";
 import { exampleId, plainBody } from "./shared.ts";
 
@@ -40,6 +41,13 @@ const header = Type.Object(
   },
 );
 
+const leftOut = Type.Array(
+  Type.Object({
+    what: Type.String(),
+    isMissing: Type.Boolean({ description: "False if it is left out by design." }),
+  }),
+);
+
 const Done = Type.Object({});
 
 export const takeBackup = {
@@ -51,6 +59,11 @@ export const takeBackup = {
     {
       results: Type.Optional(
         Type.Boolean({ description: "If false, leave out logs and result files. Default: true." }),
+      ),
+      data: Type.Optional(
+        Type.Boolean({
+          description: "If false, leave out the versions of data sets. Default: true.",
+        }),
       ),
       secrets: Type.Optional(
         Type.Boolean({ description: "If false, leave out secrets. Default: true." }),
@@ -120,12 +133,7 @@ export const restoreEntries = {
       readsHours: Type.Optional(
         Type.Boolean({ description: "Set in the last batch, which restores the owners' hours." }),
       ),
-      leftOut: Type.Array(
-        Type.Object({
-          what: Type.String(),
-          isMissing: Type.Boolean({ description: "False if it is left out by design." }),
-        }),
-      ),
+      leftOut,
     }),
   },
   errors: ["TRANSITION_ILLEGAL", "FEATURE_UNSUPPORTED", "TASK_UNDECIDED", "SPEC_TOO_LARGE"],
@@ -146,6 +154,65 @@ export const restoreResults = {
   body: plainBody("application/octet-stream", "The attempt's directory as a tar.gz."),
   answers: { 200: Done },
   errors: ["TRANSITION_ILLEGAL", "UPLOAD_INVALID"],
+} as const satisfies Route;
+
+const exampleDigest = "0".repeat(64);
+const exampleVersion = {
+  name: "birds",
+  version: 3,
+  tree: `birds/${exampleDigest}`,
+  manifest: { sha256: exampleDigest, sizeBytes: 120 },
+  files: 1,
+  bytes: 8,
+  createdAt: 1_795_514_000_000,
+  createdBy: "ada",
+  keepers: [],
+};
+
+export const restoreData = {
+  method: "POST",
+  path: "/restore/data",
+  refusesAnybody: true,
+  summary: "Begin or continue to restore a version of a data set. Repeat it until it is `done`.",
+  body: Type.Object(
+    {
+      header,
+      entry: Type.Unknown({
+        description: "A line of the kind `data-version`, exactly as in the backup.",
+        examples: [{ kind: "data-version", version: exampleVersion, bases: [2] }],
+      }),
+    },
+    closed,
+  ),
+  answers: {
+    200: Type.Object({
+      state: Type.Enum(dataRestoreStates, {
+        description: "`sending` asks for the version's files.",
+      }),
+      leftOut,
+    }),
+  },
+  errors: [
+    "TRANSITION_ILLEGAL",
+    "UPLOAD_INVALID",
+    "UPLOAD_TOO_LARGE",
+    "NODE_AWAY",
+    "DATA_DAMAGED",
+    "TASK_UNDECIDED",
+  ],
+} as const satisfies Route;
+
+export const restoreDataFiles = {
+  method: "PUT",
+  path: "/restore/data/:version",
+  refusesAnybody: true,
+  summary: "Send the files of a version that is being restored.",
+  params: Type.Object({
+    version: Type.String({ description: "`NAME@VERSION`.", examples: ["birds@3"] }),
+  }),
+  body: plainBody("application/octet-stream", "The bytes that follow its line in the backup."),
+  answers: { 200: Done },
+  errors: ["TRANSITION_ILLEGAL", "FIELD_INVALID", "UPLOAD_INVALID", "UPLOAD_TOO_LARGE"],
 } as const satisfies Route;
 
 export const resumeRestore = {

@@ -1,9 +1,11 @@
 // The contents of a backup. @see docs/protocol.md#backups
 
 import type { AccessToken } from "../access/access-token.ts";
+import type { DataVersion } from "../data/data-set.ts";
 import type { Encrypted } from "../named/values.ts";
 import { bytesOfAll } from "../output/large-files.ts";
 import type { TaskRecord } from "../record/record.ts";
+import { referenceText } from "../spec/data-use.ts";
 import type { FileReference } from "../spec/file-reference.ts";
 import type { NamedHeader, TaskSpec } from "../spec/spec.ts";
 
@@ -50,7 +52,25 @@ export type BackupEntry =
   | { readonly kind: "token"; readonly token: AccessToken }
   | { readonly kind: "named"; readonly named: NamedHeader };
 
+/** Its bytes are the frames of the contents that no earlier version in the backup has. */
+export interface SavedVersion {
+  readonly kind: "data-version";
+  /** Without keepers or damage. */
+  readonly version: DataVersion;
+  /** The numbers of the earlier versions that have its other contents. */
+  readonly bases: readonly number[];
+}
+
+export const dataRestoreStates = ["working", "sending", "done"] as const;
+
+/** Ask again while it is `working`, and send the version's bytes if it is `sending`. */
+export interface DataRestoreState {
+  readonly state: (typeof dataRestoreStates)[number];
+  readonly leftOut: readonly LeftOut[];
+}
+
 export type Attachment =
+  | SavedVersion
   | { readonly kind: "blob"; readonly sha256: string; readonly sizeBytes: number }
   /** The directory of one attempt, as a tar.gz. */
   | {
@@ -117,6 +137,12 @@ export function sharedUploads({ files }: TaskSpec): readonly FileReference[] {
     ({ isEnvironment, isTimes, author }) => !(isEnvironment ?? isTimes ?? author),
   );
   return bytesOfAll(placed) < sharedBytesMin ? [] : placed;
+}
+
+export function attachmentText(head: Attachment): string {
+  if (head.kind === "blob") return `the file ${head.sha256}`;
+  if (head.kind === "data-version") return `the data set ${referenceText(head.version)}`;
+  return `the results of ${head.id}, attempt ${head.attempt}`;
 }
 
 export function omitted(what: string) {

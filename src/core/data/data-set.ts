@@ -15,6 +15,8 @@ export type DataSet = {
   readonly account?: string;
   /** With accounts, everybody may read it. */
   readonly isShared?: true;
+  /** It came from this cluster's backup, so a repeated restore may add versions to it. */
+  readonly isRestored?: true;
 };
 
 /** The blob with the compressed text of a manifest. */

@@ -20,6 +20,8 @@ export const dataLimits = {
   dataDamageMax: 16,
   /** Files in one page of a listing. */
   dataFilesListedMax: 1_000,
+  /** The dropped files of one data set that a backup recognizes if they return. About 50 MB. */
+  droppedContentsMax: 1_000_000,
   /** A keeper that is away for longer is replaced. A reboot must not move terabytes. */
   keeperAwayMsMax: 3_600_000,
   /** The files of an interrupted `put` stay for this long, unless the node is short of space. */

@@ -1,5 +1,6 @@
 import type { BackupControl } from "../../ports/control/backup.ts";
 import { createBackup } from "../backup/backup.ts";
+import { createDataRestore } from "../backup/restore-data.ts";
 import { beginRestore, restoreBatch, restoreResults } from "../backup/restore.ts";
 import { resumeRestore } from "../backup/resume.ts";
 
@@ -11,6 +12,7 @@ export function createBackupApi(deps: BackupApiDeps): BackupControl {
     beginRestore: (source, requires) => beginRestore(deps, source, requires),
     restore: (batch) => restoreBatch(deps, batch),
     restoreResults: (id, attempt, archive) => restoreResults(deps, id, attempt, archive),
+    ...createDataRestore(deps),
     resumeRestore: (by) => resumeRestore(deps, by),
   };
 }

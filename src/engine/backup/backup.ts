@@ -17,6 +17,7 @@ import type { BackupControl, BackupRequest } from "../../ports/control/backup.ts
 import type { Tokens } from "../access/tokens.ts";
 import { chunksOf } from "../base/chunks.ts";
 import { assertReady, type Session } from "../base/session.ts";
+import type { ReadDataDeps } from "../data-sets/read.ts";
 import { withCurrentCheckpoint } from "../execution/current-checkpoint.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
 import type { ResultFilesDeps } from "../files/result-files.ts";
@@ -24,12 +25,14 @@ import { lagging } from "../groups/availability.ts";
 import type { HoursDeps } from "../hours/sync.ts";
 import { ownerNames } from "../query/export-tasks.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
+import { dataSetItems } from "./data-sets.ts";
 import { type BackupFiles, createBackupFiles } from "./files.ts";
 import { saveHours } from "./hours.ts";
 import { type Snapshot, type SnapshotDeps, takeSnapshot } from "./snapshot.ts";
 
 type BackupDeps = SnapshotDeps &
   HoursDeps &
+  ReadDataDeps &
   ResultFilesDeps & {
     readonly session: Session;
     readonly tokens: Tokens;
@@ -48,6 +51,8 @@ interface Run {
 /** Records per store read. */
 const chunkTasks = 200;
 const saltBytes = 16;
+/** The kinds of named records that are not copied as they are. */
+const uncopiedKinds = new Set(["restore", "data-set", "data-version"]);
 
 export function createBackup(deps: BackupDeps): BackupControl["backup"] {
   const runs = new Set<Run>();
@@ -106,6 +111,7 @@ async function* items(run: Run): AsyncGenerator<BackupItem> {
   }
   // Last, because a pool takes back the permits of runs that it does not find.
   for (const record of snapshot.named.filter(hasNamedValue)) yield* namedItems(run, record, cipher);
+  yield* dataSetItems(deps, snapshot.named, request.data !== false);
   // At the end, because a node deletes a blob that stays unused for long.
   if (blob !== undefined) yield blob;
   for (const each of snapshot.leftOut) yield { kind: "left-out", ...each };
@@ -158,7 +164,7 @@ async function* namedItems(
     yield missing(
       "the rest of an unfinished restore of this cluster: run `blanket restore FILE` again",
     );
-  if (named === undefined || named.kind === "restore") return;
+  if (named === undefined || uncopiedKinds.has(named.kind)) return;
   const secret = valueIn(record, "secret");
   if (secret === undefined) {
     yield* run.files.blobsOf(record);

@@ -73,7 +73,7 @@ export function createBackupFiles(deps: ResultFilesDeps): BackupFiles {
   };
 }
 
-function about(subject: string, why: Absence): Absence {
+export function about(subject: string, why: Absence): Absence {
   return { ...why, what: `${subject}: ${why.what}` };
 }
 
@@ -91,7 +91,10 @@ function absenceOf(deps: ResultFilesDeps, { code, details, message }: BlanketErr
 }
 
 /** A machine that sleeps is expected to be off, so it does not fail the backup. */
-function onlyOn({ members }: ResultFilesDeps, names: readonly string[]): Absence {
+export function onlyOn(
+  { members }: Pick<ResultFilesDeps, "members">,
+  names: readonly string[],
+): Absence {
   const asleep = new Set(members.asleep().map(({ member }) => member.name));
   const unreachable = names.filter((name) => !asleep.has(name));
   if (unreachable.length > 0) return missing(`${unreachable.join(", ")} could not be reached`);

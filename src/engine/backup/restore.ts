@@ -35,6 +35,7 @@ import { chunksOf } from "../base/chunks.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
+import type { PutDeps } from "../data-sets/put.ts";
 import { expandLists } from "../files/file-lists.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
@@ -46,30 +47,30 @@ import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import { storeOnQuorum, type StoreOnQuorumDeps } from "../replication/store-on-quorum.ts";
 import type { ScheduleClock } from "../schedules/schedule-clock.ts";
 import { restoreHours, type RestoreHoursDeps } from "./hours.ts";
+import { assertLoading, isResumed, refusal } from "./phase.ts";
+import { absentVersions, restoreDataSet } from "./restore-data.ts";
 import { syncWithAll } from "./snapshot.ts";
 
-export interface RestoreDeps extends StoreOnQuorumDeps, RestoreHoursDeps {
-  readonly ports: EnginePorts;
-  readonly session: Session;
-  readonly replica: Replica;
-  readonly gone: GoneNumbers;
-  readonly tokens: Tokens;
-  readonly keySpace: KeySpace;
-  readonly named: NamedIndex;
-  readonly namedRecords: NamedRecords;
-  readonly antiEntropy: AntiEntropy;
-  readonly scheduleClock: ScheduleClock;
-}
+export type RestoreDeps = StoreOnQuorumDeps &
+  RestoreHoursDeps &
+  PutDeps & {
+    readonly ports: EnginePorts;
+    readonly session: Session;
+    readonly replica: Replica;
+    readonly gone: GoneNumbers;
+    readonly tokens: Tokens;
+    readonly keySpace: KeySpace;
+    readonly named: NamedIndex;
+    readonly namedRecords: NamedRecords;
+    readonly antiEntropy: AntiEntropy;
+    readonly scheduleClock: ScheduleClock;
+  };
 
 /** A `LeftOut` is an entry that was not restored. */
 type Result = "restored" | "lost" | "rerun" | "present" | LeftOut;
 
 const storeTriesMax = 3;
 const namedAtOnceMax = 8;
-
-export function refusal(message: string): BlanketError {
-  return new BlanketError("TRANSITION_ILLEGAL", message);
-}
 
 export async function beginRestore(
   deps: RestoreDeps,
@@ -121,18 +122,6 @@ async function unlock({ ports }: RestoreDeps, { header: { lock }, passphrase }: 
   throw new BlanketError("FIELD_INVALID", message, { field: "passphrase" });
 }
 
-/** The whole backup was restored before the resume, so what is absent now was deleted since. */
-function isResumed({ named }: RestoreDeps): boolean {
-  return named.get("restore", "")?.phase === "resumed";
-}
-
-function assertLoading(deps: RestoreDeps, backupAt: number): void {
-  assertReady(deps);
-  const restore = deps.named.get("restore", "");
-  if (restore?.backupAt === backupAt && restore.phase !== "paused") return;
-  throw refusal("no restore of this backup is in progress; run `blanket restore FILE`.");
-}
-
 export async function restoreBatch(deps: RestoreDeps, batch: RestoreBatch): Promise<RestoreCounts> {
   const { header, entries } = batch;
   assertLoading(deps, header.at);
@@ -156,11 +145,11 @@ export async function restoreBatch(deps: RestoreDeps, batch: RestoreBatch): Prom
     : undefined;
   results.push(
     ...(
-      await mapConcurrent(named, namedAtOnceMax, (each) => restoreNamed(deps, each, cipher))
+      await mapConcurrent(named, namedAtOnceMax, (each) => restoreAnyNamed(deps, each, cipher))
     ).flat(),
   );
   if (batch.isLast === true) {
-    results.push(...(await restoreHours(deps, header)));
+    results.push(...(await restoreHours(deps, header)), ...absentVersions(deps));
     await syncWithAll(deps);
     await setPhase(deps, header.at, "paused");
   }
@@ -249,6 +238,15 @@ function incomplete(why: string): BlanketError {
     "TASK_UNDECIDED",
     `the restore is incomplete, because ${why}; run it again.`,
   );
+}
+
+function restoreAnyNamed(
+  deps: RestoreDeps,
+  named: NamedHeader & Partial<NamedValues>,
+  cipher: Cipher | undefined,
+): Promise<readonly Result[]> {
+  const set = named["data-set"];
+  return set ? restoreDataSet(deps, named.name, set) : restoreNamed(deps, named, cipher);
 }
 
 async function restoreNamed(

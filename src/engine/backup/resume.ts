@@ -8,7 +8,8 @@ import { withSettings } from "../../core/schedule/change.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import { assertReady } from "../base/session.ts";
 import type { ProposeDeps } from "../groups/propose.ts";
-import { refusal, type RestoreDeps, setPhase } from "./restore.ts";
+import { refusal } from "./phase.ts";
+import { type RestoreDeps, setPhase } from "./restore.ts";
 import { syncWithAll } from "./snapshot.ts";
 
 type ResumeDeps = RestoreDeps & ProposeDeps;

@@ -2,13 +2,18 @@ import type {
   BackupEntry,
   BackupHeader,
   BackupItem,
+  DataRestoreState,
   RestoreCounts,
+  SavedVersion,
 } from "../../core/backup/backup.ts";
 import type { TaskId } from "../../core/ids.ts";
+import type { DataReference } from "../../core/spec/data-use.ts";
 
 export interface BackupRequest {
   /** False leaves out logs and result files. */
   readonly results?: boolean;
+  /** False leaves out the versions of data sets. */
+  readonly data?: boolean;
   /** False leaves out secrets. */
   readonly secrets?: boolean;
   /** Without it, secrets are missing. */
@@ -40,6 +45,13 @@ export interface BackupControl {
   restore(batch: RestoreBatch): Promise<RestoreCounts>;
   /** Does nothing if the attempt has its files. @throws TRANSITION_ILLEGAL, UPLOAD_INVALID */
   restoreResults(id: TaskId, attempt: number, archive: AsyncIterable<Uint8Array>): Promise<void>;
+  /**
+   * Begins or continues to restore a version. Its data set, its bases and its manifest's blob come
+   * first. @throws TRANSITION_ILLEGAL, UPLOAD_INVALID, UPLOAD_TOO_LARGE, NODE_AWAY, TASK_UNDECIDED
+   */
+  restoreData(source: RestoreSource, saved: SavedVersion): Promise<DataRestoreState>;
+  /** For a version that is `sending`. @throws TRANSITION_ILLEGAL, UPLOAD_INVALID */
+  restoreDataFiles(version: DataReference, frames: AsyncIterable<Uint8Array>): Promise<void>;
   /** Resumes what the restore paused, and counts it. @throws TRANSITION_ILLEGAL, TASK_UNDECIDED */
   resumeRestore(by: string): Promise<{ readonly tasks: number; readonly schedules: number }>;
 }

@@ -54,6 +54,7 @@ const refusedHere: Readonly<Record<string, number>> = {
   "GET /export/definitions/{sha256}": 404,
   // No task here was restored.
   "PUT /restore/results/{task}/{attempt}": 409,
+  "PUT /restore/data/{version}": 409,
 };
 
 describe("the OpenAPI document", () => {

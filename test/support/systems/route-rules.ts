@@ -148,6 +148,8 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "POST /restore": admin,
   "POST /restore/entries": admin,
   "PUT /restore/results/:task/:attempt": admin,
+  "POST /restore/data": admin,
+  "PUT /restore/data/:version": admin,
   "POST /restore/resume": admin,
   "POST /backup": admin,
   "POST /channel/:name/test": admin,

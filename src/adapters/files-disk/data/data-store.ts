@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 
+import { isBackup } from "../../../archive/find-backup.ts";
 import { createPace } from "../../../archive/pace.ts";
 import { syncPath } from "../../../archive/sync-path.ts";
 import { bytesText } from "../../../core/bytes.ts";
@@ -45,6 +46,7 @@ export function createDiskDataStore({ dataDirectory, hasTaskUser }: DataStoreOpt
     list: () => list(root),
     unpack,
     listResults: async (query) => (await import("./result-files.ts")).listResults(query),
+    isBackup,
     packedManifest: (tree) => ifExists(root, readFile(`${pathOf(tree)}.manifest`)),
     begin: (tree, packed) =>
       guarded(root, async () => {

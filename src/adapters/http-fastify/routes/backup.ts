@@ -2,9 +2,11 @@ import { Readable } from "node:stream";
 
 import type { FastifyInstance, FastifyReply } from "fastify";
 
-import { parseBackupEntry } from "../../../contract/rest/backup-entry.ts";
+import { parseBackupEntry, parseSavedVersion } from "../../../contract/rest/backup-entry.ts";
 import {
   beginRestore,
+  restoreData,
+  restoreDataFiles,
   restoreEntries,
   restoreResults,
   resumeRestore,
@@ -12,6 +14,7 @@ import {
 } from "../../../contract/routes/backup.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { isTaskId } from "../../../core/ids.ts";
+import { parseDataReference } from "../../../core/spec/data-use.ts";
 import type { BackupControl } from "../../../ports/control/backup.ts";
 import { submitterOf } from "../callers.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
@@ -37,9 +40,15 @@ export async function serveBackup(
     control.restore({ ...body, entries: body.entries.map(parseBackupEntry) }),
   );
 
+  serve(app, restoreData, ({ body }) => control.restoreData(body, parseSavedVersion(body.entry)));
+
   serve(app, resumeRestore, (request) => control.resumeRestore(submitterOf(request)));
 
   await serveRawBodies(app, (scope) => {
+    serve(scope, restoreDataFiles, async (request) => {
+      await control.restoreDataFiles(parseDataReference(request.params.version), rawBody(request));
+      return {};
+    });
     serve(scope, restoreResults, async (request) => {
       const { task, attempt } = request.params;
       if (!isTaskId(task) || !/^[1-9]\d{0,6}$/.test(attempt)) {

@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import { expect } from "vitest";
 
 import { decodeBackup, encodeBackup, verifyBackup } from "../../../../src/archive/backup-lines.ts";
-import { parseBackupEntry } from "../../../../src/contract/rest/backup-entry.ts";
+import { parseBackupEntry, parseSavedVersion } from "../../../../src/contract/rest/backup-entry.ts";
 import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
@@ -21,6 +21,15 @@ export const types = [
 ] as const;
 export const newNames = ["heron", "stoat", "vole"];
 
+/** Reads the bytes in virtual time. The result repeats them, or their error. */
+async function recorded(bytes: AsyncIterable<Uint8Array>) {
+  const chunks = Array.fromAsync(bytes);
+  await Promise.allSettled([chunks]);
+  return (async function* () {
+    yield* await chunks;
+  })();
+}
+
 export async function backUp(
   cluster: Cluster,
   request = {},
@@ -28,13 +37,8 @@ export async function backUp(
 ): Promise<readonly string[]> {
   const items = await cluster.at(async (control) => {
     const all = [];
-    for await (const item of control.backup(request)) {
-      all.push(
-        "bytes" in item
-          ? { ...item, bytes: Readable.from(await Array.fromAsync(item.bytes)) }
-          : item,
-      );
-    }
+    for await (const item of control.backup(request))
+      all.push("bytes" in item ? { ...item, bytes: await recorded(item.bytes) } : item);
     return all;
   }, node);
   const text = (await Array.fromAsync(encodeBackup(Readable.from(items)))).join("");
@@ -55,9 +59,16 @@ export async function restore(
   const { header, manifest } = await verifyBackup(Readable.from(lines));
   await cluster.at((control) => control.beginRestore({ header }, manifest.requires), node);
   const entries = [];
+  const leftOut = [];
   for await (const item of decodeBackup(Readable.from(lines), manifest)) {
     if (!("bytes" in item)) entries.push(parseBackupEntry(item));
-    else {
+    else if (item.kind === "data-version") {
+      const batch = { header, passphrase, entries: entries.splice(0) };
+      leftOut.push(...(await cluster.at((control) => control.restore(batch), node)).leftOut);
+      const chunks = await Array.fromAsync(item.bytes);
+      const saved = parseSavedVersion(item);
+      leftOut.push(...(await cluster.at((to) => restoreVersion(to, header, saved, chunks), node)));
+    } else {
       const chunks = await Array.fromAsync(item.bytes);
       await cluster.at((control) => control.upload(Readable.from(chunks)), node);
     }
@@ -68,7 +79,19 @@ export async function restore(
     entries: entries.slice(0, entriesMax),
     isLast: entries.length <= entriesMax,
   };
-  return cluster.at((control) => control.restore(batch), node);
+  const counts = await cluster.at((control) => control.restore(batch), node);
+  return { ...counts, leftOut: [...leftOut, ...counts.leftOut] };
+}
+
+async function restoreVersion(control, header, saved, chunks) {
+  for (let isSent = false; ;) {
+    const { state, leftOut } = await control.restoreData({ header }, saved);
+    if (state === "done") return leftOut;
+    if (state === "working") continue;
+    expect(isSent, "the backup has all files").toBe(false);
+    await control.restoreDataFiles(saved.version, Readable.from(chunks));
+    isSent = true;
+  }
 }
 
 export const resume = (cluster: Cluster) => cluster.at((control) => control.resumeRestore("test"));
