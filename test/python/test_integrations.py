@@ -2,6 +2,7 @@ import os
 import signal
 import sys
 import time
+from pathlib import Path
 from types import SimpleNamespace
 
 import numpy
@@ -26,6 +27,23 @@ def test_joblib_sends_a_shared_array_once_and_leaves_it_writable(relay):
         results = Parallel(2)(delayed(change)(array, n, texts) for n in range(5))
     assert results == [(n + 1, "1") for n in range(5)]
     assert array.nbytes < len(relay.sent) < 2 * array.nbytes
+
+
+def test_a_joblib_call_reads_one_version_of_a_data_set(client):
+    def put(text):
+        Path("label").write_text(text)
+        client.put_data("py-labels", "label")
+
+    def calls(text):
+        for _ in range(3):
+            yield delayed(lambda: Path("in/label").read_text())()
+            put(text)
+
+    put("one")
+    config = parallel_config("blanket", python=sys.executable, data="py-labels:in")
+    with config, Parallel(2, batch_size=1, pre_dispatch=1) as parallel:
+        assert parallel(calls("two")) == ["one"] * 3
+        assert parallel(calls("three")) == ["two"] * 3
 
 
 def test_joblib_counts_the_slots_of_a_suspect_node():

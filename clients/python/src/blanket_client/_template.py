@@ -21,6 +21,7 @@ import cloudpickle
 from . import _runner
 from ._blobs import Blob, blob_of, send_missing
 from ._client import Client, Submission
+from ._data_put import route_of
 from ._declared import declared_paths
 from ._errors import BlanketError, Json
 from ._ignore import parse_rules
@@ -57,6 +58,7 @@ class Template:
         gitignore: bool | None,
     ) -> None:
         self._client, self._fields = client, fields
+        self._data = fields.get("data")
         sources = sources_of(files)
         self._dated = [(os.path.abspath(local), path) for local, path in sources]
         self._gitignore = gitignore
@@ -82,6 +84,18 @@ class Template:
             ]
             shared = shared.adding(CALLER_SYS_PATH=":".join(own))
         return shared.adding(DEFAULT_COMMAND=self._command)
+
+    def pin_data(self) -> None:
+        """Gives later submissions the versions of the data sets that are the newest now."""
+        if self._data:
+            self._fields = self._fields | {"data": list(map(self._pinned, self._data))}
+
+    def _pinned(self, use: str) -> str:
+        reference, colon, path = use.partition(":")
+        if not reference or "@" in reference:
+            return use
+        newest = self._client.request("GET", route_of(reference))["versions"][0]
+        return f"{reference}@{newest['version']}{colon}{path}"
 
     def refresh(self) -> None:
         """Sends the files and modules again if any has changed."""

@@ -86,10 +86,11 @@ class BlanketBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[mi
         return self._n_jobs
 
     def start_call(self) -> None:
-        """All batches of one call get the same version of the files."""
+        """All batches of one call get the same version of the files and data sets."""
         assert self._executor is not None
         with patience(math.inf):
             self._executor._template.refresh()
+            self._executor._template.pin_data()
 
     def submit(
         self, func: Callable[[], Any], callback: Callable[[Future[Any]], object] | None = None
