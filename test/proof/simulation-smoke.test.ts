@@ -87,8 +87,7 @@ const firstSeeds: Readonly<Record<string, string>> = {
   "gang-room-closed": "15",
   "gang-preempts-early": "24",
   "restart-frees-cap": "14",
-  // Several machines with small disks, and a version with two equal files.
-  "keeper-drops-copy": "111",
+  // A version with two equal files, and a cluster with a node that keeps none.
   "twins-unlinked": "101",
   "claimed-without-data": "105",
 };

@@ -11,7 +11,7 @@ function flaw(what: string, file: string, text: string, fault: string): Bugs[str
 export const dataBugs: Bugs = {
   "keeper-drops-copy": {
     what: "a keeper that is short of space drops its copy, and asks nobody (I70)",
-    mode: "data",
+    story: "cramped-keepers",
     changes: [
       { file: spare, text: "!keepers.includes(deps.options.nodeId));", fault: "true);" },
       { file: spare, text: "if (!isKept) return false;", fault: "" },

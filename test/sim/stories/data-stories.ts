@@ -26,4 +26,22 @@ const restartedReader: Story = {
   },
 };
 
-export const dataStories = { "restarted-reader": restartedReader };
+/** Both keepers are short of space, after their pins have ended. */
+const crampedKeepers: Story = {
+  machines: 2,
+  async tell(scene) {
+    const { world, ask, pass } = scene;
+    const machines = await begin(scene);
+    const content = nextContent(world.chance, "cats");
+    await ask(machines[0], (control) => put(world, machines[0], control, content));
+    await pass(130_000);
+    for (const machine of machines) machine.setFreeBytes(2 ** 20);
+    await pass(10_000);
+    if (scene.fault() === undefined) await scene.rest();
+  },
+};
+
+export const dataStories = {
+  "restarted-reader": restartedReader,
+  "cramped-keepers": crampedKeepers,
+};
