@@ -30,7 +30,8 @@ let directory: string;
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "blanket-printed-"));
-  for (const folder of ["bin", "data", "task-types", "jobs"]) mkdirSync(join(directory, folder));
+  for (const folder of ["bin", "data", "images", "new", "task-types", "jobs"])
+    mkdirSync(join(directory, folder));
   // Makes curl exit with an error if the response is one.
   write(".curlrc", "fail\n");
 });
@@ -102,6 +103,14 @@ function createExampleFiles(): void {
   write("data.json", '{"type": "python_hello"}');
   write("samples.csv", "sample,reads\nliver,liver.fq\n");
   write("data/june.csv", "1\n");
+  write("images/tabby.jpg", "tabby");
+  write("new/siamese.jpg", "siamese");
+  const train = `import os
+os.mkdir("model")
+open("model/weights", "w").write(open("cats/tabby.jpg").read())
+`;
+  write("train.py", train);
+  write("score.py", 'import os\nprint(os.listdir("model"))\n');
   write("Makefile", "all: data/june.csv\n");
   write("analyse.sh", "#!/bin/sh\nwc -l data/*.csv | tee report.txt\n", 0o755);
   write("rabbit.toml", 'resources.gpus = 1\nchannels.ops = { kind = "task", type = "plain" }\n');
