@@ -156,33 +156,40 @@ async function measureWrites(trial: Trial): Promise<Row> {
 
 /** Puts versions 2 and 3, and gets each to all nodes. The worse of the two counts. */
 async function measureNewVersions(trial: Trial): Promise<readonly Row[]> {
-  const { client, nodes, files, shell, say } = trial;
+  const { files, shell, say } = trial;
   say("two new versions");
-  function totals(): readonly number[] {
-    const { sentBytes, receivedBytes } = trafficOf(client);
-    const fromPeers = nodes.slice(1).map(({ host }) => trafficOf(host).receivedBytes);
-    return [sentBytes + receivedBytes, ...fromPeers];
-  }
-  let clientBytes = 0;
-  let nodeBytes = 0;
+  const runTasks = () => shell(onEachNode(trial, reader(trial)));
+  const ofTasks = await bytesOnLegs(trial, runTasks);
+  const versions: Legs[] = [];
   for (const offset of [0, 1]) {
     writeFiles(trial, (index) => index % changeEvery === offset);
-    const before = totals();
-    await shell("blanket data put cats images");
-    await shell(onEachNode(trial, reader(trial)));
-    const [ofClient = NaN, ...ofNodes] = totals().map((sum, at) => sum - (before[at] ?? NaN));
-    clientBytes = Math.max(clientBytes, ofClient);
-    nodeBytes = Math.max(nodeBytes, ...ofNodes);
+    const putAndRun = () => shell("blanket data put cats images").then(runTasks);
+    versions.push(await bytesOnLegs(trial, putAndRun));
   }
   const changeBytes = Math.ceil(files / changeEvery) * fileBytes;
-  const row = (leg: string, bytes: number): Row => ({
+  return (["client to node", "node to node"] as const).map((leg) => ({
     what: `a new version, ${leg}`,
-    value: bytes / 1e6,
+    value: (Math.max(...versions.map((each) => each[leg])) - ofTasks[leg]) / 1e6,
     unit: "MB",
     budget: { atMost: Math.round(1.1 * changeBytes + 60 * files) / 1e6 },
-    note: `the change has ${changeBytes / 1e6} MB`,
-  });
-  return [row("client to node", clientBytes), row("node to node", nodeBytes)];
+    note: `without ${(ofTasks[leg] / 1e3).toFixed(0)} kB for the tasks`,
+  }));
+}
+
+type Legs = Record<"client to node" | "node to node", number>;
+
+/** Counts both directions. Every node but n1 gets its files over one leg between nodes. */
+async function bytesOnLegs(site: Site, act: () => Promise<unknown>): Promise<Legs> {
+  function ofClient(): number {
+    const { sentBytes, receivedBytes } = trafficOf(site.client);
+    return sentBytes + receivedBytes;
+  }
+  const clientBefore = ofClient();
+  const allBefore = site.sentBytes();
+  await act();
+  const clientBytes = ofClient() - clientBefore;
+  const peerBytes = site.sentBytes() - allBefore - clientBytes;
+  return { "client to node": clientBytes, "node to node": peerBytes / (site.nodes.length - 1) };
 }
 
 /** Measures the whole data directory of n1, which got the puts, while the tasks are running. */
