@@ -2,11 +2,14 @@
  * Goal: the scripts and commands of docs/train.md work with the real frameworks, and lose no work.
  * Method: they run on CPUs, on two hosts with their own addresses, names and disks.
  */
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
 import { expect, it } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { needs, needsNamespaces } from "../support/needs.ts";
-import { printedCommands } from "../support/printed-commands.ts";
+import { pageText, printedCommands } from "../support/printed-commands.ts";
 import { timeOutSoon } from "../support/time-out.ts";
 import { type Lab, page, startLab } from "./lab.ts";
 
@@ -73,6 +76,36 @@ it("the Trainer saves on SIGTERM behind tee, and resumes from that step", async 
   // The Trainer completes the step during which it saved.
   expect(firstStepIn(resumed), resumed).toBeOneOf([step - 1, step]);
   expect(resumed).toContain("ended at step 400");
+});
+
+it("a DataLoader and a model from Hugging Face read data sets on another node", async () => {
+  const lab = await startLab();
+  const { root, node, shell, download } = lab;
+  const [putTexts = "", putModel = "", run = ""] = commandsOf("Data and a pretrained model");
+  expect(pageText("docs/data.md")).toContain(putModel);
+  const texts = join(root, "reviews");
+  mkdirSync(texts);
+  for (let stars = 0; stars < 20; stars += 1)
+    writeFileSync(join(texts, `${stars}.txt`), `I give it ${stars} stars${"!".repeat(stars)}`);
+  const snapshot = await download(/hf download [^)]+/.exec(putModel)?.[0] ?? "");
+  expect(await shell.run(`find ${snapshot} -type l -name '*.safetensors'`)).not.toBe("");
+  await shell.run(`BLANKET_DATA_REVIEWS=${texts} BLANKET_DATA_MODEL=${snapshot} python embed.py`);
+
+  expect(await shell.run(putTexts)).toBe("reviews@1\n");
+  // No host has internet access.
+  expect(await shell.run(`(export HF_HUB_OFFLINE=1; ${putModel})`)).toBe("minilm@1\n");
+  for (const source of [texts, join(root, ".cache/huggingface")])
+    rmSync(source, { recursive: true });
+  await shell.run("blanket cordon rabbit");
+  const id = await submit(lab, run);
+
+  const { attempts } = await node.task(id);
+  expect(attempts.map((attempt) => attempt.node)).toEqual(["otter"]);
+  const compare = `import torch
+own, remote = torch.load("embeddings.pt"), torch.load("../embedded/embeddings.pt")
+torch.testing.assert_close(remote, own)
+print(*remote.shape, len(remote.unique(dim=0)))`;
+  expect(await shell.run(`python -c '${compare}'`)).toBe("20 384 20\n");
 });
 
 it("two torchrun gangs share the nodes, and each resumes with its ranks at one step", async () => {

@@ -38,9 +38,13 @@ export async function startLab() {
   const env = { HOME: root, PATH: path, BLANKET_URL: node.url };
   const shell = openTerminal({ cwd, env, enter: enter(cluster.hosts[0], root) });
   await shell.run("blanket cordon badger");
+  const online = { ...process.env, PATH: path, HF_HOME: join(root, ".cache/huggingface") };
   return {
+    root,
     node,
     shell,
+    /** Runs `hf download` on the real machine, into the shell's cache. Returns what it prints. */
+    download: async (line: string) => (await openTerminal({ cwd, env: online }).run(line)).trim(),
     /** Makes the training last for minutes, so that a test can interrupt it. */
     slowDown: () => writeFileSync(brake, ""),
     speedUp: () => rmSync(brake),
