@@ -168,6 +168,10 @@ describe("an edit", () => {
     expect(errorOf(() => parseEdit(body)) !== undefined).toBe(options[name].isAlwaysSet === true);
   });
 
+  it("drops the data sets that the form no longer has", () => {
+    expect(changes({ data: "dogs" })).toEqual({ data: ["", "dogs"] });
+  });
+
   it("sends only the changed entries of a map", () => {
     expect(changes({ labels: "a= padded \nd=***", cpus: "", named: "license=1" })).toEqual({
       labels: { b: null, d: "***" },

@@ -65,9 +65,12 @@ export function changesOf(before: Draft, after: Draft, current: TaskView): objec
     (name) => options[name].isAlwaysSet && !after.options[name]?.trim(),
   );
   if (cleared !== undefined) throw invalid(cleared, "Enter a value.");
-  const changes = {
+  const patch = optionChanges(before.options, after.options);
+  const changes: Record<string, unknown> = {
     ...variableChanges(before.variables, after.variables),
-    ...optionChanges(before.options, after.options),
+    ...patch,
+    // An edit adds to the data sets, unless its list starts with an empty entry.
+    ...(Array.isArray(patch["data"]) && { data: ["", ...patch["data"]] }),
   };
   if (!changes["notify"]) return changes;
   // An edit replaces the whole rule, so it must repeat the parts that stay.
