@@ -116,17 +116,14 @@ export function createNodeServices(
     summaries,
     named,
     typeVersions,
-    dataIndex: lifecycle.add(createDataIndex({ hash: ports.hash, replica, named })),
+    ...createIndexes(ports, lifecycle, { replica, named, gone }),
     mergeRecords: callbacks.mergeRecords,
-    noticeIndex: lifecycle.add(createNoticeIndex(named, () => ports.clock.now())),
     statsHistory: lifecycle.add(createStatsHistory(ports.clock)),
     secrets,
     appliedHooks: createAppliedHooks({ types, named, secrets }),
     deliveryLog: createDeliveryLog(ports, options.name),
     trie,
     gone,
-    cleanupIndex: lifecycle.add(createCleanupIndex({ hash: ports.hash, replica, gone })),
-    largeRecords: lifecycle.add(createLargeRecords(replica)),
     quarantine: createQuarantine(ports),
     pendingSubmissions: lifecycle.add(createPendingSubmissions(ports.store, replica)),
     tokens: lifecycle.add(createTokens(ports)),
@@ -143,6 +140,19 @@ export function createNodeServices(
 
   followRecords({ ...local, votes: consensus.votes, feed });
   return { ...local, ...cluster, ...consensus, ...gates, keyringSync, localMember, feed };
+}
+
+function createIndexes(
+  { hash, clock }: EnginePorts,
+  lifecycle: Lifecycle,
+  { replica, named, gone }: { replica: Replica; named: NamedIndex; gone: GoneNumbers },
+) {
+  return {
+    dataIndex: lifecycle.add(createDataIndex({ hash, replica, named })),
+    noticeIndex: lifecycle.add(createNoticeIndex(named, () => clock.now())),
+    cleanupIndex: lifecycle.add(createCleanupIndex({ hash, replica, gone })),
+    largeRecords: lifecycle.add(createLargeRecords(replica)),
+  };
 }
 
 function createAllDrivers({ clock, runner, drivers = [] }: EnginePorts, external: Driver): Drivers {

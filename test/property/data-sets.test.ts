@@ -41,8 +41,10 @@ describe("a manifest", () => {
     await assert(
       asyncProperty(contents, async (given) => {
         const { files, text } = versionOf(given);
-        if (files.some((a) => files.some((b) => b.path.startsWith(`${a.path}/`))))
-          return void (await expect(parse(text)).rejects.toMatchObject(invalid));
+        if (files.some((a) => files.some((b) => b.path.startsWith(`${a.path}/`)))) {
+          await expect(parse(text)).rejects.toMatchObject(invalid);
+          return;
+        }
         const manifest = await parse(text);
         expect(manifest.length).toBe(files.length);
         for (const [index, { bytes: _bytes, ...file }] of files.entries()) {
@@ -61,9 +63,10 @@ describe("a manifest", () => {
     await assert(
       asyncProperty(nat(text.length - 1), nat(255), async (at, byte) => {
         const result = await parse(text.with(at, byte)).catch((error: unknown) => error);
-        if (result instanceof Error) return void expect(result).toMatchObject(invalid);
-        for (let index = 0; index < result.length; index += 1)
-          expect(result.at(index).path).not.toMatch(/^\/|\/\/|(^|\/)\.\.?(\/|$)/);
+        if (result instanceof Error) expect(result).toMatchObject(invalid);
+        else
+          for (let index = 0; index < result.length; index += 1)
+            expect(result.at(index).path).not.toMatch(/^\/|\/\/|(^|\/)\.\.?(\/|$)/);
       }),
     );
   });
@@ -94,7 +97,10 @@ describe("a manifest", () => {
 });
 
 describe("a stream of files", () => {
-  async function decoded(chunks: readonly Uint8Array[], isSkipped = (_index: number) => false) {
+  async function decoded(
+    chunks: readonly Uint8Array[],
+    isSkipped: (index: number) => boolean = () => false,
+  ) {
     const found = [];
     for await (const frame of decodeFrames(Readable.from(chunks))) {
       const bytes = isSkipped(found.length) ? undefined : await Array.fromAsync(frame.chunks);
@@ -133,7 +139,8 @@ it("a use of a data set is refused, or stays inside the task's directory and is 
       try {
         use = parseDataUse(pieces.join(""));
       } catch (error) {
-        return void expect(error).toMatchObject({ code: "FIELD_INVALID" });
+        expect(error).toMatchObject({ code: "FIELD_INVALID" });
+        return;
       }
       expect(use.path).not.toMatch(/^\/|(^|\/)\.\.?(\/|$)/);
       expect(parseDataUse(dataUseText(use))).toEqual(use);

@@ -87,7 +87,8 @@ export async function* decodeFrames(stream: AsyncIterable<Uint8Array>): AsyncGen
       if (sha256 === undefined) throw malformed("has a line that is not SHA256 OFFSET LENGTH");
       unread = Number(length);
       yield { sha256, offset: Number(offset), length: unread, chunks: chunks() };
-      for await (const _skipped of chunks());
+      const skipped = chunks();
+      while (!(await skipped.next()).done);
     }
   } finally {
     await source.return?.();

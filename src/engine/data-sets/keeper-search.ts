@@ -54,12 +54,17 @@ export function createKeeperSearch(
       if (!(error instanceof BlanketError)) throw error;
       if (error.code !== "NODE_AWAY") refusals.set(node, error.message);
     });
-    const now = ports.clock.monotonic();
-    const isStalled = (response?.state ?? "stalled") === "stalled" && dataTrees.isWhole(tree);
-    asked.set(node, isStalled ? (stalledAt ?? now) : undefined);
-    if (isStalled && now - (stalledAt ?? now) > stalledMsMax)
-      refusals.set(node, `${members.nameOf(node)} did not fetch the files.`);
+    if ((response?.state ?? "stalled") === "stalled" && dataTrees.isWhole(tree)) noteStall(node);
+    else asked.set(node, undefined);
     return response?.state === "whole" ? undefined : (response?.missingBytes ?? 0);
+  }
+
+  function noteStall(node: NodeId): void {
+    const now = ports.clock.monotonic();
+    const since = asked.get(node) ?? now;
+    asked.set(node, since);
+    if (now - since > stalledMsMax)
+      refusals.set(node, `${members.nameOf(node)} did not fetch the files.`);
   }
 
   return {

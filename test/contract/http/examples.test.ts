@@ -159,6 +159,14 @@ async function putExample(ask: LiveRest["ask"]): Promise<void> {
   await ask("POST", "/data/cats/upload", { body: JSON.stringify({ manifest }) });
 }
 
+async function beginExampleRestore(ask: LiveRest["ask"], path: string): Promise<void> {
+  const [header] = beginRestore.body.properties.header.examples;
+  await ask("POST", "/restore", { body: JSON.stringify({ header, requires: [] }) });
+  if (!path.startsWith("/restore/resume")) return;
+  const body = JSON.stringify({ header, entries: [], isLast: true });
+  await ask("POST", "/restore/entries", { body });
+}
+
 /** Not every task can be retried, and not every one paused: one of them has to do. */
 async function askInSomeState(
   { ask, taskIn }: LiveRest,
@@ -179,14 +187,7 @@ async function askInSomeState(
   // A new source raises the revision, which the example of If-Match names.
   if (path.startsWith("/task_type/greet?source="))
     return ask(method, path.replace("greet", "other"), asked);
-  if (path.startsWith("/restore/")) {
-    const [header] = beginRestore.body.properties.header.examples;
-    await ask("POST", "/restore", { body: JSON.stringify({ header, requires: [] }) });
-    if (path.startsWith("/restore/resume")) {
-      const body = JSON.stringify({ header, entries: [], isLast: true });
-      await ask("POST", "/restore/entries", { body });
-    }
-  }
+  if (path.startsWith("/restore/")) await beginExampleRestore(ask, path);
   let answer = undefined;
   for (const state of path.includes(shown) ? offeredStates : [undefined]) {
     const named = state === undefined ? shown : `/${await taskIn(state)}`;

@@ -333,7 +333,7 @@ test("a restore after the resume adds the secrets, but no pause and nothing dele
 
   const again = await restore(target, lines, Infinity, "vole", "toads");
   expect(again).toMatchObject({ restored: 1, isResumed: true });
-  expect(again.leftOut.map(({ what }) => what).toSorted()).toEqual([
+  expect(again.leftOut.map(({ what }): string => what).toSorted()).toEqual([
     "the schedule tick: it was deleted from this cluster",
     "the secret OLD: it was deleted from this cluster",
   ]);

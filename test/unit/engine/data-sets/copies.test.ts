@@ -54,7 +54,7 @@ describe("a task with data", () => {
 
     for (const release of releases) release();
     expect((await lab.ended(task)).node).toBe(fetcher);
-    expect(lab.holders(version)).toEqual([...keepers, fetcher].toSorted());
+    expect(lab.holders(version)).toEqual([...keepers, fetcher].map(String).toSorted());
   });
 
   it("spreads a sweep over all nodes, although a keeper dies", async () => {
@@ -116,7 +116,9 @@ describe("the copies of a version", () => {
     await lab.pass(600_000);
     expect((await lab.version("cats")).keepers).toEqual(keepers);
     await lab.pass(3_100_000);
-    expect((await lab.version("cats")).keepers).toEqual([keepers[1], ...others].toSorted());
+    expect((await lab.version("cats")).keepers).toEqual(
+      [keepers[1], ...others].map(String).toSorted(),
+    );
   });
 
   it("are repaired after a task has changed one, and the record notes that", async () => {
@@ -227,7 +229,7 @@ describe("the copies of a version", () => {
       await lab.ended(await lab.job("read", { ...reading("cats"), tags: [node] }));
     for (const node of [others[0], ...keepers]) lab.machines[node].setFreeBytes(1);
     await lab.pass(10_000);
-    expect(lab.holders(version)).toEqual([...keepers, others[1]].toSorted());
+    expect(lab.holders(version)).toEqual([...keepers, others[1]].map(String).toSorted());
 
     for (const node of keepers) lab.machines[node].cutPower();
     lab.machines[others[1]].setFreeBytes(1);
