@@ -1,6 +1,6 @@
 // Which files of a data set a backup has already. @see docs/protocol.md#backups
 
-import type { Manifest } from "../data/manifest.ts";
+import { leaderOf, type Manifest } from "../data/manifest.ts";
 import { limits } from "../limits.ts";
 
 export interface ContentPlan {
@@ -32,8 +32,7 @@ function keyOf(sha256: string): number {
 }
 
 function has(manifest: Manifest, sha256: string): boolean {
-  const [index] = manifest.withContent(sha256);
-  return index !== undefined;
+  return leaderOf(manifest, sha256) !== undefined;
 }
 
 export function createSavedContents({ reload, pause }: SavedContentsDeps): SavedContents {
@@ -45,8 +44,7 @@ export function createSavedContents({ reload, pause }: SavedContentsDeps): Saved
     for (let index = 0; index < manifest.length; index += 1) {
       if (index % entriesPerPause === entriesPerPause - 1) await pause();
       const { sha256, sizeBytes } = manifest.at(index);
-      const [leader] = manifest.withContent(sha256);
-      if (sizeBytes > 0 && leader === index) visit(sha256, index);
+      if (sizeBytes > 0 && leaderOf(manifest, sha256) === index) visit(sha256, index);
     }
   }
 

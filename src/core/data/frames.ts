@@ -95,6 +95,12 @@ export async function* decodeFrames(stream: AsyncIterable<Uint8Array>): AsyncGen
   }
 }
 
+export async function* bytesOfFrames(
+  frames: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  for await (const { chunks } of decodeFrames(frames)) yield* chunks;
+}
+
 function malformed(problem: string): BlanketError {
   return new BlanketError("UPLOAD_INVALID", `the stream of files ${problem}; send it again.`);
 }

@@ -30,6 +30,12 @@ export interface Manifest {
   withContent(sha256: string): Iterable<number>;
 }
 
+/** The one entry that stands for all with this content in a transfer. */
+export function leaderOf(manifest: Manifest, sha256: string): number | undefined {
+  const [index] = manifest.withContent(sha256);
+  return index;
+}
+
 export const manifestHeader = "blanket-manifest 1\n";
 
 export function manifestLine({ sha256, sizeBytes, isExecutable, path }: DataFile): string {

@@ -3,7 +3,7 @@
 import { type BackupItem, missing, omitted } from "../../core/backup/backup.ts";
 import { createSavedContents, type SavedContents } from "../../core/backup/saved-contents.ts";
 import { type DataSet, type DataVersion, folderOf } from "../../core/data/data-set.ts";
-import { decodeFrames, encodeFrames, type Frame } from "../../core/data/frames.ts";
+import { bytesOfFrames, decodeFrames, encodeFrames, type Frame } from "../../core/data/frames.ts";
 import type { DataFile, Manifest } from "../../core/data/manifest.ts";
 import { firstRanges } from "../../core/data/wanted.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
@@ -132,13 +132,9 @@ async function hasOnlyBackups(deps: ReadDataDeps, version: DataVersion, manifest
   for (let index = 0; index < manifest.length; index += 1) {
     if (manifest.at(index).sizeBytes === 0) continue;
     const frames = await readData(deps, version, { ranges: [[index, index + 1]], offset: 0 });
-    if (!(await deps.ports.data.isBackup(contentOf(frames)))) return false;
+    if (!(await deps.ports.data.isBackup(bytesOfFrames(frames)))) return false;
   }
   return true;
-}
-
-async function* contentOf(frames: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  for await (const { chunks } of decodeFrames(frames)) yield* chunks;
 }
 
 /** One frame for each marked file. If a node stops sending, another continues at the same byte. */

@@ -1,7 +1,7 @@
 // Fills one tree, with files from this node's other trees, from a client or from other nodes.
 
 import { decodeFrames, type Frame } from "../../core/data/frames.ts";
-import type { DataFile, Manifest } from "../../core/data/manifest.ts";
+import { type DataFile, leaderOf, type Manifest } from "../../core/data/manifest.ts";
 import { firstRanges, type Wanted } from "../../core/data/wanted.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
@@ -75,11 +75,6 @@ export async function openIntake(
 }
 
 /** The entry that stands for all with this content. */
-function leaderOf(manifest: Manifest, sha256: string): number | undefined {
-  const [index] = manifest.withContent(sha256);
-  return index;
-}
-
 function missingIndex({ manifest, isMissing }: State, sha256: string): number | undefined {
   const index = leaderOf(manifest, sha256);
   return index !== undefined && isMissing[index] ? index : undefined;
