@@ -1,5 +1,6 @@
 import os
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -34,6 +35,10 @@ def test_data_sets(client):
     assert client.put_data("py-cats", "out/run")["version"] == 2
 
     assert contents(client.get_data("py-cats@1")) == contents("out")
+    with ThreadPoolExecutor() as ranks:
+        assert len(list(ranks.map(lambda _: client.get_data("py-cats@1", "all"), range(4)))) == 4
+    Path("all/run").chmod(0o644)
+    assert contents(client.get_data("py-cats@1", "all")) == contents("out")
     Path("py-cats/twin").write_text("mine")
     Path("py-cats/a/big").unlink()
     Path("py-cats/a").rmdir()

@@ -15,6 +15,7 @@ import type { Downloaded, Wanted } from "../../client/files/download.ts";
 import { environmentNotices } from "../../client/files/environments.ts";
 import { repositoryOf } from "../../client/files/git-files.ts";
 import { lookAt, namesIn, stagingPrefix } from "../../client/files/local-tree.ts";
+import { inTurn } from "../../client/files/turn.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shortId } from "../present/short-id.ts";
 import { completeRepositories } from "./changed-repositories.ts";
@@ -24,7 +25,6 @@ import { type SetAside, setAsideOtherGroups, sweepRecord } from "./leftovers.ts"
 import { createLocalCopies, type LocalCopies } from "./local-copies.ts";
 import { type Merged, mergeDownload } from "./merge.ts";
 import type { Origins } from "./origins.ts";
-import { inTurn } from "./turn.ts";
 import { createComparer } from "./versions.ts";
 
 export interface SaveDeps {

@@ -1,6 +1,14 @@
 // The directory of a `get`. It follows no link below that directory.
 
-import { lstatSync, mkdirSync, renameSync, type Stats, statSync, unlinkSync } from "node:fs";
+import {
+  chmodSync,
+  lstatSync,
+  mkdirSync,
+  renameSync,
+  type Stats,
+  statSync,
+  unlinkSync,
+} from "node:fs";
 
 import { whyUnsavable } from "../../archive/local-name.ts";
 import { createPace } from "../../archive/pace.ts";
@@ -10,7 +18,7 @@ import { shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import { firstNames } from "../../present/count.ts";
 import type { Observer } from "../api/observer.ts";
-import { seenOf } from "../uploads/local-file.ts";
+import { isExecutable, seenOf } from "../uploads/local-file.ts";
 import { createHasher } from "./hash.ts";
 import { placeOf } from "./scan.ts";
 
@@ -21,6 +29,8 @@ export interface Destination {
   makeDirectories(path: string): void;
   /** Gives a complete temporary file its name. */
   place(temporary: string, path: string): void;
+  /** Gives the files that were there already the executable bit of the version. */
+  correctModes(): void;
 }
 
 /**
@@ -35,7 +45,8 @@ export async function surveyDestination(
   const isNew = !statSync(placeOf(root), { throwIfNoEntry: false });
   const isMissing = new Uint8Array(manifest.length);
   const obstacles = new Set<string>();
-  const isEqual = createComparison(root, options);
+  const withOtherMode: DataFile[] = [];
+  const isEqual = createComparison(root, withOtherMode, options);
   const checkName = createNameCheck();
   const pace = createPace();
   const hasParents = createDescent((path) => {
@@ -53,7 +64,16 @@ export async function surveyDestination(
     options.signal?.throwIfAborted();
   }
   if (obstacles.size > 0 && options.force !== true) throw inTheWay(root, [...obstacles]);
-  return { isMissing, ...createWriter(root, obstacles) };
+  function correctModes(): void {
+    for (const file of withOtherMode) setExecutable(`${root}/${file.path}`, file.isExecutable);
+  }
+  return { isMissing, correctModes, ...createWriter(root, obstacles) };
+}
+
+/** Those who may read it, under the user's umask, may run it. */
+export function setExecutable(path: string, isOn: boolean): void {
+  const { mode } = statSync(placeOf(path));
+  chmodSync(placeOf(path), isOn ? mode | ((mode & 0o444) >> 2) : mode & ~0o111);
 }
 
 function lookAt(path: string): Stats | undefined {
@@ -78,7 +98,7 @@ function createDescent(enter: (directory: string) => boolean): (path: string) =>
 }
 
 /** The function adds the path to `obstacles` if something else is there. */
-function createComparison(root: string, observer: Observer) {
+function createComparison(root: string, withOtherMode: DataFile[], observer: Observer) {
   const { hash, hashLarge } = createHasher(observer);
   return async (file: DataFile, obstacles: Set<string>): Promise<boolean> => {
     const path = `${root}/${file.path}`;
@@ -91,7 +111,10 @@ function createComparison(root: string, observer: Observer) {
         // It cannot be read, or is being written.
         if (errnoOf(error) !== "UPLOAD_INVALID") throw error;
       });
-      if (sha256 === file.sha256) return true;
+      if (sha256 === file.sha256) {
+        if (isExecutable(found) !== file.isExecutable) withOtherMode.push(file);
+        return true;
+      }
     }
     obstacles.add(file.path);
     return false;

@@ -1,13 +1,13 @@
 // Saves a version in a local directory. Each content arrives once, in a staging directory, and gets
 // its names when its hash is right. The next `get` continues with what is left there.
 
-import { createHash, type Hash } from "node:crypto";
+import { createHash, type Hash, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 
 import { freeBuffers } from "../../archive/free-buffers.ts";
 import { createPace } from "../../archive/pace.ts";
 import { decodeFrames, type Frame } from "../../core/data/frames.ts";
-import { type DataFile, isDirectory, type Manifest } from "../../core/data/manifest.ts";
+import { type DataFile, isDirectory, leaderOf, type Manifest } from "../../core/data/manifest.ts";
 import type { DataVersionView } from "../../core/data/view.ts";
 import { firstRanges, rangesText } from "../../core/data/wanted.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
@@ -17,9 +17,11 @@ import { endpoint } from "../api/endpoint.ts";
 import type { Observer } from "../api/observer.ts";
 import { hasCode } from "../failures.ts";
 import { createPatience } from "../files/patience.ts";
+import { inTurn } from "../files/turn.ts";
 import type { Http } from "../http.ts";
-import { cannotSave, type Destination, surveyDestination } from "./destination.ts";
+import { cannotSave, type Destination, setExecutable, surveyDestination } from "./destination.ts";
 import { fetchVersion, patientRead } from "./fetch-version.ts";
+import { dataStagingPrefix } from "./scan.ts";
 
 export interface GetDataOptions extends Observer {
   /** Replace the files and links that differ from the version's. */
@@ -40,6 +42,8 @@ interface Get {
   readonly manifest: Manifest;
   readonly directory: string;
   readonly staging: string;
+  /** In `staging`, and only this call's. Another user or machine may be saving there too. */
+  readonly own: string;
   readonly destination: Destination;
   /** Set for one entry of each missing content. */
   readonly isWanted: Uint8Array;
@@ -60,17 +64,29 @@ export async function getData(
   directory: string,
   options: GetDataOptions,
 ): Promise<SavedData> {
-  const { version, manifest } = await fetchVersion(http, reference, options);
+  const fetched = await fetchVersion(http, reference, options);
+  saving(directory, () => fs.mkdirSync(directory, { recursive: true }));
+  return inTurn(directory, options.signal, () => save(http, fetched, directory, options));
+}
+
+async function save(
+  http: Http,
+  { version, manifest }: { readonly version: DataVersionView; readonly manifest: Manifest },
+  directory: string,
+  options: GetDataOptions,
+): Promise<SavedData> {
   const destination = await surveyDestination(directory, manifest, options).catch((error) => {
     throw saveFault(directory, error);
   });
+  // No manifest can name its own digest.
+  const staging = `${directory}/${dataStagingPrefix}${version.digest.slice(0, 24)}`;
   const get: Get = {
     http,
     name: referenceText(version),
     manifest,
     directory,
-    // No manifest can name its own digest.
-    staging: `${directory}/.blanket-data-${version.digest.slice(0, 24)}`,
+    staging,
+    own: `${staging}/${randomUUID()}`,
     destination,
     isWanted: new Uint8Array(manifest.length),
     observer: options,
@@ -84,7 +100,8 @@ export async function getData(
     await receiveAll(get);
   }
   saving(directory, () => {
-    if (fs.existsSync(get.staging)) fs.rmSync(get.staging, { recursive: true });
+    destination.correctModes();
+    if (fs.existsSync(staging)) fs.rmSync(staging, { recursive: true });
   });
   return { ...version, directory, savedFiles: get.savedFiles, receivedBytes: get.receivedBytes };
 }
@@ -112,18 +129,10 @@ async function begin(get: Get): Promise<void> {
   }
 }
 
-/** The entry that stands for all with this content. */
-function leaderOf(manifest: Manifest, sha256: string): number | undefined {
-  const [index] = manifest.withContent(sha256);
-  return index;
-}
-
 function createEmpty(get: Get, file: DataFile): void {
   if (isDirectory(file)) return get.destination.makeDirectories(file.path);
-  const temporary = `${get.staging}/empty`;
-  fs.rmSync(temporary, { force: true });
-  fs.closeSync(openStaged(temporary));
-  place(get, temporary, file);
+  fs.closeSync(openStaged(get.own));
+  place(get, get.own, file);
 }
 
 async function receiveAll(get: Get): Promise<void> {
@@ -176,7 +185,7 @@ async function receive(get: Get, first: number, offset: number): Promise<void> {
   }
 }
 
-/** Returns true if the staged file is now complete and right. */
+/** Returns true if the file is complete and right, and has moved to `own`. */
 async function stage(get: Get, file: DataFile, frame: Frame): Promise<boolean> {
   const temporary = `${get.staging}/${file.sha256}`;
   const local = `${get.directory}/${file.path}`;
@@ -195,14 +204,17 @@ async function stage(get: Get, file: DataFile, frame: Frame): Promise<boolean> {
       get.observer.onProgress?.({ phase: "downloading", done, total: get.totalBytes });
     }
     if (position < file.sizeBytes) return false;
+    const { size, ino } = fs.fstatSync(handle);
     // An earlier `get` may have left a longer file.
-    if (frame.offset > 0 || fs.fstatSync(handle).size > position)
-      saving(local, () => fs.ftruncateSync(handle, position));
+    if (size > position) saving(local, () => fs.ftruncateSync(handle, position));
+    saving(local, () => fs.renameSync(temporary, get.own));
+    if (fs.lstatSync(get.own).ino !== ino)
+      throw cannotSave(local, "another download is writing it");
   } finally {
     saving(local, () => fs.closeSync(handle));
   }
   if (hash.digest("hex") === file.sha256) return true;
-  saving(local, () => fs.unlinkSync(temporary));
+  saving(local, () => fs.unlinkSync(get.own));
   // The beginning may have been damaged here.
   if (frame.offset > 0) return false;
   const message = `${shownName(file.path)} of ${get.name} arrived with another hash; run \`blanket doctor\`, and try again.`;
@@ -234,8 +246,7 @@ async function hashStart({ observer }: Get, path: string, total: number, hash: H
 
 /** The last of the files with this content gets the staged one, and the others a copy. */
 async function placeAll(get: Get, sha256: string): Promise<void> {
-  const { manifest, directory, staging, destination } = get;
-  const staged = `${staging}/${sha256}`;
+  const { manifest, directory, own: staged, destination } = get;
   const copy = `${staged}.copy`;
   const indexes = [...manifest.withContent(sha256)].filter((index) => destination.isMissing[index]);
   const pace = createPace();
@@ -243,7 +254,6 @@ async function placeAll(get: Get, sha256: string): Promise<void> {
     const file = manifest.at(index);
     saving(`${directory}/${file.path}`, () => {
       if (index === indexes.at(-1)) return place(get, staged, file);
-      fs.rmSync(copy, { force: true });
       fs.copyFileSync(staged, copy, fs.constants.COPYFILE_EXCL | fs.constants.COPYFILE_FICLONE);
       place(get, copy, file);
     });
@@ -252,11 +262,7 @@ async function placeAll(get: Get, sha256: string): Promise<void> {
 }
 
 function place(get: Get, temporary: string, { path, isExecutable }: DataFile): void {
-  if (isExecutable) {
-    // Those who may read it, under the user's umask, may run it.
-    const { mode } = fs.statSync(temporary);
-    fs.chmodSync(temporary, mode | ((mode & 0o444) >> 2));
-  }
+  if (isExecutable) setExecutable(temporary, true);
   get.destination.place(temporary, path);
   get.savedFiles += 1;
 }

@@ -57,6 +57,9 @@ interface Folder {
 /** Size, mtime, ctime, inode, device, and whether it is executable. */
 const numbersPerFile = 6;
 
+/** An interrupted `get` leaves parts of files in such a directory. */
+export const dataStagingPrefix = ".blanket-data-";
+
 /** Follows every link. @throws UPLOAD_INVALID with what cannot be sent, UPLOAD_TOO_LARGE */
 export async function scanSource(root: string, { signal, onProgress }: Observer): Promise<Source> {
   const pace = createPace();
@@ -95,7 +98,10 @@ async function list(walk: Walk, outer: Folder): Promise<void> {
   }
   assertFileCount(walk.paths.length + found.entries.length);
   // With a slash after the name of each directory, the whole list comes out sorted.
-  const names = found.entries.map((entry) => markedName(local, entry)).toSorted();
+  const names = found.entries
+    .map((entry) => markedName(local, entry))
+    .filter((name) => !name.startsWith(dataStagingPrefix))
+    .toSorted();
   const isTop = prefix === "" || names.includes(".git") || names.includes(".git/");
   const isTracked = isTop ? trackerAt(local, prefix) : outer.isTracked;
   const chain = [...outer.chain, found.real];

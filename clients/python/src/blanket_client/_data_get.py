@@ -7,15 +7,17 @@ import os
 import re
 import shutil
 import stat
+import sys
+import uuid
 from collections import defaultdict
-from collections.abc import Iterable
-from contextlib import suppress
+from collections.abc import Iterable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from ._connection import Node
-from ._data_put import STALLED_SECONDS, route_of
+from ._data_put import STAGING_PREFIX, STALLED_SECONDS, route_of
 from ._download import NOT_ON_WINDOWS
 from ._errors import BlanketError, Json
 from ._http import CHUNK_BYTES, Cluster, Response, request, unreachable, with_query
@@ -39,14 +41,35 @@ def save_version(cluster: Cluster, version: Json, directory: Path, force: bool) 
         raise BlanketError("the list of the files arrived damaged; try again.", "DOWNLOAD_FAILED")
     files = [_parse(line, directory) for line in text.decode().split("\n")[1:-1]]
     # No manifest can name its own digest.
-    staging = directory / f".blanket-data-{version['digest'][:24]}"
+    staging = directory / f"{STAGING_PREFIX}{version['digest'][:24]}"
     try:
-        download = Download(files, directory, staging, force)
-        while download.missing:
-            cluster.through(partial(download.receive, route))
-        download.finish()
+        with _turn_in(directory):
+            download = Download(files, directory, staging, force)
+            while download.missing:
+                cluster.through(partial(download.receive, route))
+            download.finish()
     except OSError as error:
         raise _cannot_save(error.filename or directory, error.strerror) from error
+
+
+@contextmanager
+def _turn_in(directory: Path) -> Iterator[None]:
+    """Each rank of a training may ask for the same files. Some file systems have no such lock."""
+    directory.mkdir(parents=True, exist_ok=True)
+    with ExitStack() as stack:
+        if sys.platform != "win32":
+            import fcntl
+
+            handle = os.open(directory, os.O_RDONLY)
+            stack.callback(os.close, handle)
+            with suppress(OSError):
+                fcntl.flock(handle, fcntl.LOCK_EX)
+        yield
+
+
+def _set_executable(path: Path, is_on: bool) -> None:
+    mode = path.stat().st_mode
+    path.chmod(mode | (mode & 0o444) >> 2 if is_on else mode & ~0o111)
 
 
 def _parse(line: str, directory: Path) -> File:
@@ -83,7 +106,10 @@ class Download:
 
     def __init__(self, files: list[File], directory: Path, staging: Path, force: bool) -> None:
         self._files, self._staging = files, staging
+        # Only this call's. Another program may be saving there too.
+        self._own = staging / uuid.uuid4().hex
         self._obstacles: set[Path] = set()
+        self._with_other_mode: list[File] = []
         self._received = 0
         # The indexes of the files that have to be written, by their content.
         self.missing: dict[str, list[int]] = defaultdict(list)
@@ -100,7 +126,7 @@ class Download:
             folder.mkdir(exist_ok=True)
         empty = hashlib.sha256().hexdigest()
         if empty in self.missing:
-            os.close(self._open(empty))
+            self._own.touch()
             self._place(empty)
 
     def _survey(self, directory: Path) -> Iterable[Path]:
@@ -129,6 +155,8 @@ class Download:
             raise _cannot_save(file.local, "a directory has that name; move it away")
         is_alike = stat.S_ISREG(seen.st_mode) and seen.st_size == file.size
         if is_alike and _hash_of(file.local) == file.sha256:
+            if bool(seen.st_mode & 0o100) != file.is_executable:
+                self._with_other_mode.append(file)
             return True
         self._obstacles.add(file.local)
         return False
@@ -165,16 +193,18 @@ class Download:
             raise unreachable(node, "its response has a file that was not asked for")
         sha256, offset, left = frame[1], int(frame[2]), int(frame[3])
         with open(self._open(sha256), "wb") as staged:
-            staged.truncate(staged.seek(offset))
+            staged.seek(offset)
             while left > 0:
                 if not (chunk := response.read(min(left, CHUNK_BYTES))):
                     raise unreachable(node, "its response ended within a file")
                 left -= staged.write(chunk)
                 self._received += len(chunk)
-        if _hash_of(self._staging / sha256) == sha256:
+            staged.truncate()
+        (self._staging / sha256).replace(self._own)
+        if _hash_of(self._own) == sha256:
             self._place(sha256)
             return
-        (self._staging / sha256).unlink()
+        self._own.unlink()
         # Otherwise the beginning may have been damaged here, and the next request gets all of it.
         if offset == 0:
             path = self._files[self.missing[sha256][0]].local
@@ -186,19 +216,19 @@ class Download:
 
     def _place(self, sha256: str) -> None:
         """The last file with this content gets the staged one, and the others a copy."""
-        staged, copy = self._staging / sha256, self._staging / "copy"
+        staged, copy = self._own, self._own.with_suffix(".copy")
         indexes = self.missing.pop(sha256)
         for index in indexes:
             file = self._files[index]
-            copy.unlink(missing_ok=True)
             ready = staged if index == indexes[-1] else shutil.copyfile(staged, copy)
             if file.is_executable:
-                mode = ready.stat().st_mode
-                ready.chmod(mode | (mode & 0o444) >> 2)
+                _set_executable(ready, True)
             # On Windows and macOS, `A` and `a` are one file.
             if file.local not in self._obstacles and _look_at(file.local):
                 raise _cannot_save(file.local, "another file has taken that name")
             ready.replace(file.local)
 
     def finish(self) -> None:
+        for file in self._with_other_mode:
+            _set_executable(file.local, file.is_executable)
         shutil.rmtree(self._staging)

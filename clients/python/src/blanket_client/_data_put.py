@@ -20,6 +20,8 @@ from ._selection import private_kind, tracker
 from ._windows import mode_of
 
 MANIFEST_HEADER = "blanket-manifest 1\n"
+# An interrupted download leaves parts of files in such a directory.
+STAGING_PREFIX = ".blanket-data-"
 STALLED_SECONDS = 60
 # Before the node continues a file, it reads the part that it has, at this rate or faster.
 REREAD_BYTES_PER_SECOND = 20e6
@@ -69,7 +71,7 @@ class Source:
         chain: list[os.stat_result],
         is_tracked: Callable[[str], bool],
     ) -> None:
-        names = os.listdir(local)
+        names = [name for name in os.listdir(local) if not name.startswith(STAGING_PREFIX)]
         if prefix and ".git" in names:
             is_tracked = tracker(Path(local), prefix)
         count_before = len(self.entries)

@@ -1,10 +1,10 @@
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { recordPath } from "../../client/files/download-record.ts";
-import { realPathOf } from "../../client/files/local-tree.ts";
 import { errnoOf, orUndefined } from "../../core/errors.ts";
+import { recordPath } from "./download-record.ts";
+import { realPathOf } from "./local-tree.ts";
 
 const pollMs = 20;
 /** By then, the id of a process that was killed may belong to another. */
@@ -15,15 +15,18 @@ const emptyMsMax = 10_000;
 /** Runs `act` while no other download changes the directory, if the user's state is writable. */
 export async function inTurn<T>(
   directory: string,
-  signal: AbortSignal,
+  signal: AbortSignal | undefined,
   act: () => Promise<T>,
 ): Promise<T> {
   const lock = orUndefined(() => `${recordPath(realPathOf(directory))}.lock`);
   if (lock === undefined) return act();
   while (isHeld(lock)) await sleep(pollMs, undefined, { signal });
+  const renew = () => orUndefined(() => utimesSync(lock, new Date(), new Date()));
+  const timer = setInterval(renew, heldMsMax / 10).unref();
   try {
     return await act();
   } finally {
+    clearInterval(timer);
     orUndefined(() => rmSync(lock));
   }
 }
