@@ -1,6 +1,6 @@
 /**
- * Goal: `blanket data` and the client's functions carry files to a node and back unchanged, continue
- * after an interruption, and refuse whatever would lose or replace a file unasked.
+ * Goal: `blanket data` and the client's functions carry files to a node and back unchanged,
+ * continue after an interruption, and refuse whatever would lose or replace a file unasked.
  * Method: one real node, real directories, and a proxy that cuts connections.
  *
  * @module-tag smoke
@@ -70,6 +70,7 @@ test("a directory comes back with its links followed, its odd names and its mode
     ".gitignore": "*",
     ".env": "KEY=1",
     "a/.git/config": "password",
+    ".blanket-data-0/part": "of an interrupted get",
     "a/run": "same",
     "a.b": "same",
     "a0/zero": "",
@@ -98,10 +99,18 @@ test("a directory comes back with its links followed, its odd names and its mode
 
   const saved = join(await tempDirectory(), "new");
   await output("data", "get", "odd", saved);
-  execFileSync("diff", ["-r", "-x", ".env", "-x", ".git", root, saved]);
+  execFileSync("diff", ["-r", "-x", ".env", "-x", ".git", "-x", ".blanket-data-0", root, saved]);
   const modeOf = (path: string) => fs.lstatSync(join(saved, path)).mode & 0o170700;
   expect(["a/run", "a.b", "model"].map(modeOf)).toEqual([0o100700, 0o100600, 0o100600]);
+  fs.chmodSync(join(saved, "a/run"), 0o644);
+  fs.chmodSync(join(saved, "a.b"), 0o755);
   expect(await client.getData("odd", saved)).toMatchObject({ savedFiles: 0, receivedBytes: 0 });
+  expect(["a/run", "a.b"].map(modeOf)).toEqual([0o100700, 0o100600]);
+
+  const common = await tempDirectory();
+  const gets = await Promise.all([1, 2, 3].map(() => client.getData("odd", common)));
+  expect(gets.filter(({ savedFiles }) => savedFiles > 0)).toHaveLength(1);
+  execFileSync("diff", ["-r", saved, common]);
 });
 
 test("a new version sends only its changes, and one file is a data set too", async () => {
@@ -128,11 +137,11 @@ test.each([
   });
 });
 
-test("a directory without files, and a name with a version, are refused", async () => {
+test("a directory without files, and the repair of an unknown version, are refused", async () => {
   const root = await directoryWith({ "only/.env": "KEY=1" });
   await expect(client.putData("none", root)).rejects.toMatchObject({ details: { path: root } });
   await expect(client.putData("none@2", join(root, "only/.env"))).rejects.toMatchObject({
-    code: "FIELD_INVALID",
+    code: "DATA_UNKNOWN",
   });
 });
 

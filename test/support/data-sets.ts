@@ -7,6 +7,7 @@ import { encodeFrames } from "../../src/core/data/frames.ts";
 import { manifestHeader, manifestLine } from "../../src/core/data/manifest.ts";
 import type { PutState } from "../../src/core/data/view.ts";
 import { eachWanted, type Wanted } from "../../src/core/data/wanted.ts";
+import { parseDataReference } from "../../src/core/spec/data-use.ts";
 import type { Control } from "../../src/ports/control/control.ts";
 
 /** Content by path. A path that ends with `/` is an empty directory, and `.sh` is executable. */
@@ -48,7 +49,7 @@ export async function putData(
 ): Promise<Extract<PutState, { state: "done" }> & { readonly sentBytes: number }> {
   const { packed, manifest, frames } = versionOf(contents);
   await control.upload(Readable.from([packed]));
-  const request = { name, manifest, shared };
+  const request = { ...parseDataReference(name), manifest, shared };
   let sentBytes = 0;
   for (;;) {
     const state = await control.putData(actor, request);

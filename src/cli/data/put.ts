@@ -16,7 +16,7 @@ export class DataPut extends Command {
   static override summary = "Store a file or a directory as the next version of a data set.";
   static override description = [
     "Prints NAME@VERSION once two nodes keep the version. Only the files that the data set lacks are sent, and content that equals the newest version makes no new one. After an interruption, run the command again to continue.",
-    "It follows all links, and sends everything except .env files, whatever Git ignores. A file that changes meanwhile is an error.",
+    "It follows all links, and sends everything except .git and .env files, whatever Git ignores. A file that changes meanwhile is an error. With NAME@VERSION, it repairs that version from a copy of its files.",
     "With --from, the cluster takes the files from the results of a task, and none passes through this machine. If the task's name or key has a colon, give PATH as the argument, or . for all results.",
   ].join("\n\n");
   static override usage = "data put NAME PATH|--from TASK[:PATH]";
@@ -51,7 +51,7 @@ export class DataPut extends Command {
     if (stored === undefined) return;
     sayWarnings(stored.warnings);
     if (flags.json) return print(asJson(stored));
-    say(harmless(storedText(stored)));
+    say(harmless(storedText(stored, args.name.includes("@"))));
     await print(`${referenceText(stored)}\n`);
   }
 }
@@ -70,9 +70,9 @@ function readOrigin(
   return path === undefined ? { task, path: inner } : { task: from, path };
 }
 
-function storedText(stored: StoredData): string {
+function storedText(stored: StoredData, isRepair: boolean): string {
   const { created, sentBytes, keepers } = stored;
   const sent = sentBytes > 0 ? `; sent ${bytesText(sentBytes)}` : "";
-  const outcome = created ? "was stored" : "is unchanged";
+  const outcome = created ? "was stored" : `is ${isRepair ? "intact" : "unchanged"}`;
   return `${referenceText(stored)} ${outcome}: ${contentText(stored)}${sent}; kept by ${keepers.join(" and ")}.`;
 }

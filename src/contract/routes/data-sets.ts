@@ -74,11 +74,13 @@ const PutState = Type.Union(
     Type.Object({
       state: Type.Literal("done"),
       version: DataVersion,
-      created: Type.Boolean({ description: "False if the content equals the newest version." }),
+      created: Type.Boolean({
+        description: "False for a repair, or if the content equals the newest version.",
+      }),
       warnings: Type.Array(Type.String()),
     }),
   ],
-  { title: "PutState" },
+  { title: "PutState", examples: [{ state: "copying", node: "otter", missingBytes: 40_000 }] },
 );
 
 const ofVersion = Type.Object({
@@ -122,7 +124,13 @@ export const listDataFiles = {
     {
       prefix: Type.Optional(Type.String({ description: "Only the paths that start with it." })),
       offset: Type.Optional(Type.Integer({ minimum: 0, description: "Skip this many files." })),
-      limit: Type.Optional(Type.Integer({ minimum: 1, maximum: limits.dataFilesListedMax })),
+      limit: Type.Optional(
+        Type.Integer({
+          minimum: 1,
+          maximum: limits.dataFilesListedMax,
+          description: "List at most this many.",
+        }),
+      ),
     },
     closed,
   ),
@@ -146,7 +154,10 @@ export const getDataFile = {
   ...reading,
   path: "/data/:name/file",
   summary: "Download one file of a version.",
-  query: Type.Object({ path: Type.String({ examples: ["labels.csv"] }) }, closed),
+  query: Type.Object(
+    { path: Type.String({ description: "As in the manifest.", examples: ["labels.csv"] }) },
+    closed,
+  ),
   answers: { 200: bytes("application/octet-stream", "The content.") },
   errors: [...readFaults, "FILE_UNKNOWN", "DATA_DAMAGED"],
 } as const satisfies Route;
@@ -183,10 +194,17 @@ export const putData = {
   path: "/data/:name/upload",
   scope: "submit",
   summary: "Begin or continue to put a version. Repeat it until the state is `done`.",
-  params: ofSet,
+  params: ofVersion,
   body: Type.Object({ manifest, shared }, { ...closed, title: "DataUpload" }),
   answers: { 200: PutState },
-  errors: ["UPLOAD_INVALID", "UPLOAD_TOO_LARGE", "NODE_AWAY", "NOT_ISOLATED", ...changeFaults],
+  errors: [
+    "DATA_UNKNOWN",
+    "UPLOAD_INVALID",
+    "UPLOAD_TOO_LARGE",
+    "NODE_AWAY",
+    "NOT_ISOLATED",
+    ...changeFaults,
+  ],
 } as const satisfies Route;
 
 export const sendData = {
@@ -194,11 +212,11 @@ export const sendData = {
   path: "/data/:name/upload/:manifest",
   scope: "submit",
   summary: "Send the files that a `put` lacks. What arrives before an error is kept.",
-  params: Type.Object({ ...ofSet.properties, manifest }),
+  params: Type.Object({ ...ofVersion.properties, manifest }),
   body: plainBody("application/octet-stream", frames, `${exampleSha256} 0 8\nfrogs,5\n`),
   answers: { 200: Type.Object({}) },
   errors: [
-    "FIELD_INVALID",
+    ...nameFaults,
     "UPLOAD_INVALID",
     "UPLOAD_TOO_LARGE",
     "FEATURE_UNSUPPORTED",

@@ -72,11 +72,11 @@ export function assertKept({ members }: NewVersionDeps, name: string, kept: Kept
   throw new BlanketError("NODE_AWAY", message.trim());
 }
 
-/** The number of the newest version if that has the same files, and otherwise a new one. */
+/** A new number, unless this is a repair or the newest version has the same files. */
 async function takeNumber(
   deps: NewVersionDeps,
   actor: Actor,
-  { name, shared }: PutRequest,
+  { name, version, shared }: PutRequest,
   { tree, account }: KeptFiles,
 ): Promise<{ readonly number: number; readonly isNew: boolean }> {
   let same: number | undefined;
@@ -87,7 +87,10 @@ async function takeNumber(
       throw new BlanketError("TRANSITION_ILLEGAL", message, { name });
     }
     await refreshData(deps, { name });
-    same = newestWith(deps, name, tree, set.last);
+    same =
+      version === undefined
+        ? newestWith(deps, name, tree, set.last)
+        : deps.dataIndex.require({ name, version }).version;
     return {
       ...set,
       ...(shared && { isShared: true }),

@@ -10,12 +10,13 @@ import {
   manifestMissing,
   treeOf,
 } from "../../core/data/data-set.ts";
+import { leaderOf } from "../../core/data/manifest.ts";
 import type { PutState } from "../../core/data/view.ts";
 import { firstRanges } from "../../core/data/wanted.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { sleep } from "../../core/sleep.ts";
-import type { DataTree } from "../../core/spec/data-use.ts";
+import { type DataTree, referenceText } from "../../core/spec/data-use.ts";
 import type { DataSetControl, PutRequest } from "../../ports/control/data-sets.ts";
 import { assertIsolated, type IsolationDeps } from "../access/isolation.ts";
 import { assertReady } from "../base/session.ts";
@@ -86,7 +87,7 @@ export function createPuts(deps: PutDeps): Pick<DataSetControl, "putData" | "sen
   ): Promise<T> {
     assertReady(deps);
     assertMayWrite(actor, request.name, deps.named.get("data-set", request.name));
-    const key = JSON.stringify([actor.account, request.name, request.manifest]);
+    const key = JSON.stringify([actor.account, referenceText(request), request.manifest]);
     return withKey(key, () => open(deps, actor, request), act);
   }
 
@@ -115,9 +116,21 @@ async function open(deps: PutDeps, actor: Actor, request: PutRequest): Promise<U
   assertMayWrite(actor, name, set);
   const { account } = set?.owner === undefined ? actor : set;
   if (account !== undefined) assertIsolated(deps);
+  if (request.version !== undefined) await assertRepairs(deps, request, account);
   return openUpload(deps, { name, account, sha256 }, (tree, filling) =>
     takeFromNewest(deps, name, tree, filling),
   );
+}
+
+/** @throws DATA_UNKNOWN, UPLOAD_INVALID */
+async function assertRepairs(deps: PutDeps, request: PutRequest, account: string | undefined) {
+  const { name } = request;
+  const { tree } = deps.dataIndex.require(request);
+  await manifestBlob(deps, request.manifest);
+  const { digest } = await deps.manifests.ofBlob(request.manifest);
+  if (tree === treeOf(name, account, digest)) return;
+  const message = `${referenceText(request)} has other files, and a version cannot be changed; to add a version, write only ${name}.`;
+  throw new BlanketError("UPLOAD_INVALID", message, { name });
 }
 
 /** `sha256` names the manifest's blob. `prefill` adds the files that the cluster has already. */
@@ -183,8 +196,7 @@ export async function takeFrom(deps: PutDeps, version: DataVersion, filling: Fil
   if (deps.dataTrees.isWhole(version.tree)) await filling.borrow(version.tree, base);
   const isWanted = (index: number): boolean => {
     const { sha256 } = base.at(index);
-    const [leader] = base.withContent(sha256);
-    return leader === index && filling.lacks(sha256);
+    return leaderOf(base, sha256) === index && filling.lacks(sha256);
   };
   // In slices, because each entry must be decoded.
   for (let start = 0; start < base.length;) {

@@ -45,7 +45,7 @@ export async function readData(
   }
   const away = holdersOf(deps, version).filter((node) => !members.isAlive(node));
   if (away.length > 0) throw holdersAway(deps, away);
-  const message = `no node has an intact copy of these files of ${referenceText(version)}; put the same files again.`;
+  const message = `no node has an intact copy of these files of ${referenceText(version)}; repair it with \`blanket data put ${referenceText(version)} DIR\`.`;
   throw new BlanketError("DATA_DAMAGED", message, { name: version.name, version: version.version });
 }
 

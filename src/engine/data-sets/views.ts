@@ -60,7 +60,7 @@ function problemOf(deps: CopiesDeps, found: DataVersion): DataProblem | undefine
   const holders = holdersOf(deps, found);
   const names = namesOf(deps, holders).join(" and ");
   if (holders.length === 0) {
-    const text = `has no intact copy; put the same files again, or run \`blanket data rm ${name}@${version}\``;
+    const text = `has no intact copy; repair it with \`blanket data put ${name}@${version} DIR\`, or remove it`;
     return { version, cause: "lost", text };
   }
   if (!holders.some(deps.members.isAlive))

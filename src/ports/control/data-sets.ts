@@ -7,6 +7,8 @@ import type { DataReference } from "../../core/spec/data-use.ts";
 
 export interface PutRequest {
   readonly name: string;
+  /** Repairs the copies of this version, instead of making a new one. */
+  readonly version?: number;
   /** The SHA-256 of a blob on this node: the manifest, compressed with gzip. */
   readonly manifest: string;
   /** Also shares the data set. */

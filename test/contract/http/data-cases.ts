@@ -16,7 +16,7 @@ export const dataCases: Readonly<Record<string, OperationCases>> = {
   "POST /data/{name}/upload": {
     right: ["/data/cats/upload", 200, { manifest }],
     wrong: ["/data/cats/upload", "UPLOAD_INVALID", { manifest: unknown }],
-    boundary: ["/data/cats@2/upload", "FIELD_INVALID", { manifest }],
+    boundary: ["/data/cats@2/upload", "DATA_UNKNOWN", { manifest }],
     other: ["/data/dogs/upload", 200, { manifest, shared: true }],
   },
   "POST /data/{name}/import": {

@@ -103,12 +103,12 @@ async function putOf(
   request: FastifyRequest,
   put: PutRequest,
 ): Promise<PutRequest> {
-  const name = nameOf(put.name);
-  control.assertMayPutData(request.actor, name);
+  const reference = parseDataReference(put.name);
+  control.assertMayPutData(request.actor, reference.name);
   const { manifest: sha256 } = put;
   const found =
     /^[0-9a-f]{64}$/.test(sha256) &&
     (await controlFor(request, control).findUploads([sha256], true));
-  if (found && found.size > 0) return { ...put, name };
+  if (found && found.size > 0) return { ...put, ...reference };
   throw manifestMissing(sha256.slice(0, 64));
 }
