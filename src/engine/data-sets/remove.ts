@@ -1,19 +1,24 @@
 import type { Actor } from "../../core/access/owner.ts";
 import { assertMayRead, assertMayWrite, type DataVersion } from "../../core/data/data-set.ts";
+import { allUsesOf } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { mayAccess } from "../../core/rights/privacy.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
 import { type DataReference, referenceText } from "../../core/spec/data-use.ts";
 import { assertReady } from "../base/session.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import { taskToSubmit } from "../schedules/imported-runs.ts";
+import { type CheckedSpecDeps, scheduledSpec } from "../submission/checked-spec.ts";
 import type { NewVersionDeps } from "./new-version.ts";
 
-export type RemoveDataDeps = NewVersionDeps & {
-  readonly replica: Replica;
-  readonly antiEntropy: AntiEntropy;
-};
+export type RemoveDataDeps = NewVersionDeps &
+  CheckedSpecDeps & {
+    readonly replica: Replica;
+    readonly antiEntropy: AntiEntropy;
+  };
 
 const removalsAtOnce = 8;
 
@@ -36,7 +41,7 @@ export async function removeData(
     assertMayRead(actor, set, dataIndex.require(reference));
   const removed = own.filter(({ version }) => version === (reference.version ?? version));
   const isAll = removed.length === own.length;
-  assertUnused(deps, removed, isAll);
+  await assertUnused(deps, removed, isAll);
   await mapConcurrent(removed.toReversed(), removalsAtOnce, (version) =>
     namedRecords.update("data-version", referenceText(version), () => undefined),
   );
@@ -49,12 +54,22 @@ export async function removeData(
 }
 
 /** @throws DATA_IN_USE */
-function assertUnused(deps: RemoveDataDeps, removed: readonly DataVersion[], isAll: boolean): void {
+async function assertUnused(
+  deps: RemoveDataDeps,
+  removed: readonly DataVersion[],
+  isAll: boolean,
+): Promise<void> {
   const { replica, named, dataIndex } = deps;
   const isRemoved = ({ name, version }: DataReference): boolean =>
     removed.some(
       (each) => each.name === name && (version === undefined ? isAll : each.version === version),
     );
+  for (const { name, value } of named.all("schedule")) {
+    const use = (await usesOfRuns(deps, value)).find(isRemoved);
+    if (use === undefined) continue;
+    const message = `the schedule ${name} needs ${referenceText(use)}; change or remove the schedule first.`;
+    throw new BlanketError("DATA_IN_USE", message, { schedule: name });
+  }
   for (const { uses, ids } of dataIndex.users()) {
     const use = uses.find(isRemoved);
     const [first] = ids;
@@ -64,10 +79,24 @@ function assertUnused(deps: RemoveDataDeps, removed: readonly DataVersion[], isA
     const message = `the unfinished task ${short} needs ${referenceText(use)}; wait for it, or run \`blanket cancel ${short}\`.`;
     throw new BlanketError("DATA_IN_USE", message, { id });
   }
-  for (const { name, value } of named.all("schedule")) {
-    const use = value.definition.task.data?.find(isRemoved);
-    if (use === undefined) continue;
-    const message = `the schedule ${name} needs ${referenceText(use)}; change or remove the schedule first.`;
-    throw new BlanketError("DATA_IN_USE", message, { schedule: name });
+}
+
+/** Includes those of its type and its steps. A use that takes the newest version has no number. */
+async function usesOfRuns(
+  deps: RemoveDataDeps,
+  schedule: Schedule,
+): Promise<readonly DataReference[]> {
+  const { definition, updatedBy } = schedule;
+  try {
+    const spec = await scheduledSpec(
+      deps,
+      taskToSubmit(deps.members, definition),
+      updatedBy,
+      schedule,
+    );
+    return allUsesOf(spec).map((use) => (use.chosenBy === "newest" ? { name: use.name } : use));
+  } catch (error) {
+    if (!(error instanceof BlanketError)) throw error;
+    return definition.task.data ?? [];
   }
 }

@@ -233,6 +233,23 @@ it("gives each run of a schedule the newest version", async () => {
   expect((await at((control) => control.schedule("job"))).task.data).toEqual(["dogs"]);
 });
 
+it("keeps the versions that a schedule needs through its type or a step", async () => {
+  const { apply, at, put } = await start();
+  await apply("job", reader);
+  await apply(
+    "flow",
+    'steps.a.type = "job"\nsteps.b = { command = "b", data = ["dogs@1"] }\n[[schedule]]\nwhen = "@yearly"',
+  );
+  await put("cats");
+  await put("dogs");
+  const remove = (name, version?) =>
+    at((control) => control.removeData({ owner: "test" }, { name, version }));
+  const inUse = { code: "DATA_IN_USE", details: { schedule: "flow" } };
+  await expect(remove("cats")).rejects.toMatchObject(inUse);
+  await expect(remove("dogs", 1)).rejects.toMatchObject(inUse);
+  expect([await remove("cats", 2), await remove("dogs", 2)]).toEqual([[2], [2]]);
+});
+
 it("lets a restricted token have only the data that its types name", async () => {
   const { apply, at, done, put, script, retryWith, ended } = await start();
   script["read"] = { exits: [1] };
