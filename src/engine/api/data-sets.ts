@@ -1,6 +1,11 @@
 import type { Actor } from "../../core/access/owner.ts";
-import { assertMayRead, assertMayWrite, type DataVersion } from "../../core/data/data-set.ts";
-import { decodeFrames } from "../../core/data/frames.ts";
+import {
+  assertMayRead,
+  assertMayWrite,
+  type DataVersion,
+  mayRead,
+} from "../../core/data/data-set.ts";
+import { bytesOfFrames } from "../../core/data/frames.ts";
 import { indexOfPath, isDirectory } from "../../core/data/manifest.ts";
 import type { DataSetView } from "../../core/data/view.ts";
 import { eachWanted, type Wanted } from "../../core/data/wanted.ts";
@@ -70,7 +75,9 @@ async function readable(deps: DataSetApiDeps, actor: Actor, reference: DataRefer
   const { named, dataIndex } = deps;
   assertLoaded(deps);
   if (!reference.version || !dataIndex.find(reference)) await refreshData(deps, reference);
-  const version = dataIndex.require(reference);
+  const version = dataIndex.require(reference, (each) =>
+    mayRead(actor, named.get("data-set", each.name), each),
+  );
   assertMayRead(actor, named.get("data-set", reference.name), version);
   return version;
 }
@@ -109,8 +116,5 @@ async function fileOf(deps: DataSetApiDeps, version: DataVersion, path: string) 
     throw new BlanketError("FILE_UNKNOWN", message, { path });
   }
   const frames = await contentOf(deps, version, { ranges: [[index, index + 1]], offset: 0 });
-  async function* content(): AsyncGenerator<Uint8Array> {
-    for await (const { chunks } of decodeFrames(frames)) yield* chunks;
-  }
-  return { sizeBytes: manifest.at(index).sizeBytes, content: content() };
+  return { sizeBytes: manifest.at(index).sizeBytes, content: bytesOfFrames(frames) };
 }

@@ -1,4 +1,5 @@
 import type { DataVersion } from "../../core/data/data-set.ts";
+import { allUsesOf } from "../../core/data/pins.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Hash, TaskId } from "../../core/ids.ts";
@@ -21,7 +22,7 @@ interface DataIndexDeps {
   readonly named: NamedIndex;
 }
 
-/** Unfinished tasks that need the same data and the same kind of node. Each gang is apart. */
+/** An owner's unfinished tasks that need the same data and kind of node. Each gang is apart. */
 export interface DataUsers {
   /** Those of a workflow run include its steps'. */
   readonly uses: readonly DataUse[];
@@ -35,8 +36,8 @@ export interface DataIndex {
   all(): readonly DataVersion[];
   withTree(tree: DataTree): readonly DataVersion[];
   find(reference: DataReference): DataVersion | undefined;
-  /** @throws DATA_UNKNOWN */
-  require(reference: DataReference): DataVersion;
+  /** The error mentions only visible data sets. @throws DATA_UNKNOWN */
+  require(reference: DataReference, isVisible?: (version: DataVersion) => boolean): DataVersion;
   /** Whether the task can never get these files: the version was removed, or has other content. */
   isGone(use: DataUse): boolean;
   users(): Iterable<DataUsers>;
@@ -80,10 +81,11 @@ export function createDataIndex(deps: DataIndexDeps): DataIndex {
     all: () => [...versions.values()],
     withTree: (tree) => grouped().byTree.get(tree) ?? [],
     find,
-    require(reference) {
+    require(reference, isVisible = ({ name }) => name === reference.name) {
       const found = find(reference);
-      if (found === undefined) throw unknownData(reference, grouped());
-      return found;
+      if (found !== undefined) return found;
+      const visible = [...versions.values()].filter(isVisible);
+      throw unknownData(reference, new Set(visible.map(({ name }) => name)));
     },
     isGone(use) {
       const key = referenceText(use);
@@ -109,12 +111,12 @@ function groupVersions(all: readonly DataVersion[]) {
   };
 }
 
-function unknownData({ name, version }: DataReference, { byName }: Groups): BlanketError {
-  const meant = didYouMean(name, [...byName.keys()]);
+function unknownData({ name, version }: DataReference, names: ReadonlySet<string>): BlanketError {
+  const meant = didYouMean(name, [...names]);
   const advice = meant
     ? `did you mean ${meant}?`
     : `create it with \`blanket data put ${name} DIR\`.`;
-  const message = byName.has(name)
+  const message = names.has(name)
     ? `the data set ${name} has no version ${version}; see \`blanket data ls ${name}\`.`
     : `there is no data set ${name}; ${advice}`;
   return new BlanketError("DATA_UNKNOWN", message, { name, ...(version && { version }) });
@@ -140,8 +142,9 @@ function createUsers(replica: Replica): Pick<DataIndex, "users" | "putTask" | "o
     const { id, decided } = record;
     const { spec } = decided;
     if ((spec.data ?? spec.workflow?.data) === undefined || !isUnfinished(record)) return leave(id);
-    const uses = [...(spec.data ?? []), ...(spec.workflow?.data ?? [])];
-    const key = JSON.stringify([uses, needsKey(needsOf(spec)), spec.cwd, gangOf(spec)]);
+    const uses = allUsesOf(spec);
+    const kind = [needsKey(needsOf(spec)), spec.cwd, gangOf(spec), spec.timeoutMs];
+    const key = JSON.stringify([uses, kind, replica.rows.ownerOf(record)]);
     if (keys.get(id) !== key) leave(id);
     keys.set(id, key);
     const group = groups.get(key) ?? { uses, ids: new Set() };

@@ -1,6 +1,6 @@
 // Gives a task the exact versions of its data sets.
 
-import { whyClosedTo } from "../../core/data/data-set.ts";
+import { type DataVersion, whyClosedTo } from "../../core/data/data-set.ts";
 import { pinned, withPins } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { namedId } from "../../core/named/named.ts";
@@ -74,9 +74,11 @@ async function resolveUse(deps: ResolveDataDeps, use: DataUse, runsAs: string | 
   const { named, dataIndex } = deps;
   const { name, path } = use;
   if (use.version === undefined || dataIndex.find(use) === undefined) await refreshData(deps, use);
-  const found = dataIndex.require(use);
+  const whyClosed = (each: DataVersion) =>
+    whyClosedTo(runsAs, named.get("data-set", each.name), each);
+  const found = dataIndex.require(use, (each) => whyClosed(each) === undefined);
   const { version, tree } = found;
-  const closed = whyClosedTo(runsAs, named.get("data-set", name), found);
+  const closed = whyClosed(found);
   if (closed !== undefined) throw new BlanketError("SCOPE_EXCEEDED", closed, { private: true });
   const chosenBy = use.version === undefined ? "newest" : use.chosenBy;
   if (tree === (use.tree ?? tree))
