@@ -54,6 +54,7 @@ export function createDataGate(deps: DataGateDeps): DataGate {
     scan: () => named.all("data-set").forEach(({ name }) => queue.add(name)),
   });
   named.onChange("data-set", queue.add);
+  dataIndex.onVersion((after, before) => after && !before && queue.add(after.name));
 
   return {
     ...queue,
@@ -79,6 +80,7 @@ async function prepare(
     if (version === undefined) return { kind: "incomplete" };
     const reason = whyClosedTo(runsAs(spec), named.get("data-set", use.name), version);
     if (reason !== undefined) return { kind: "failed", reason };
+    await dataTrees.checkIfSuspect(version.tree);
     if (!dataTrees.use(version.tree)) return { kind: "unstarted" };
     await admit(version);
   }

@@ -4,6 +4,7 @@ import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { DataTree } from "../../core/spec/data-use.ts";
+import { createKeyedQueue } from "../base/keyed-queue.ts";
 import { readWhole } from "../files/blob-text.ts";
 import { fetchBlobs, type FetchBlobsDeps } from "../files/fetch-blobs.ts";
 
@@ -31,6 +32,7 @@ export function createManifests(deps: FetchBlobsDeps): Manifests {
   const { clock, files, data } = deps.ports;
   /** By digest, the one that was used last at the end. */
   const cache = new Map<string, { readonly loading: Promise<LoadedManifest>; cancel(): void }>();
+  const turns = createKeyedQueue<DataTree>();
 
   function forget(digest: string): void {
     cache.get(digest)?.cancel();
@@ -55,7 +57,10 @@ export function createManifests(deps: FetchBlobsDeps): Manifests {
     });
   }
 
-  async function ofTree(tree: DataTree): Promise<LoadedManifest | undefined> {
+  /** Many nodes may ask at once, and only the first has to unpack it. */
+  const ofTree = (tree: DataTree) => turns.run(tree, () => readOfTree(tree));
+
+  async function readOfTree(tree: DataTree): Promise<LoadedManifest | undefined> {
     const digest = digestOf(tree);
     const known = cache.get(digest)?.loading;
     if (known !== undefined) return cached(digest, () => known);

@@ -58,6 +58,8 @@ export interface DataTrees {
   read(tree: DataTree, manifest: Manifest, wanted: Wanted): AsyncIterable<Uint8Array>;
   /** Looks for damage in a whole tree, and returns whether it still is whole. */
   check(tree: DataTree): Promise<boolean>;
+  /** Checks the tree if damage was found in another one since, with which it shares files. */
+  checkIfSuspect(tree: DataTree): Promise<void>;
   /** Deletes the tree if it is not busy and `mayGo` agrees. Returns whether it did. */
   remove(tree: DataTree, mayGo: () => boolean | Promise<boolean>): Promise<boolean>;
   /** Called when a tree has become whole, or no longer is. */
@@ -68,8 +70,8 @@ interface Open {
   readonly opening: Promise<Filling | undefined>;
   filling?: Filling | undefined;
   cancelClose?: () => void;
-  /** A task may have changed files that it has already, so a check follows the last file. */
-  isSuspect?: true;
+  /** When it was opened, or last got a chunk (monotonic). */
+  activeAt: number;
 }
 
 interface State {
@@ -78,6 +80,8 @@ interface State {
   readonly open: Map<DataTree, Open>;
   /** Monotonic. */
   readonly pinnedUntil: Map<DataTree, number>;
+  /** A task may have changed files that they share with another tree. */
+  readonly suspects: Set<DataTree>;
   readonly locks: KeyedQueue<DataTree>;
   readonly listeners: Parameters<DataTrees["onChange"]>[0][];
   /** When a chunk last came or went (monotonic). */
@@ -90,6 +94,8 @@ interface State {
 const pinMs = 2 * 60_000;
 /** After that, a transfer continues only after the node has read the files that have arrived. */
 const openMs = 10 * 60_000;
+/** After that, the room of an idle transfer is free, such as for a `put` that was corrected. */
+const reservedMs = 10_000;
 /** Bridges a slow link, and the pauses between the requests of one transfer. */
 const movingMs = 30_000;
 /** A new tree looks for its files in this many of those that were used last. */
@@ -102,6 +108,7 @@ export function createDataTrees(deps: TreesDeps): DataTrees {
     stored: new Map(),
     open: new Map(),
     pinnedUntil: new Map(),
+    suspects: new Set(),
     locks: createKeyedQueue(),
     listeners: [],
     movedAt: -Infinity,
@@ -134,6 +141,7 @@ export function createDataTrees(deps: TreesDeps): DataTrees {
     read: (tree, manifest, wanted) =>
       moving(state, encodeFrames(framesOf(state, tree, manifest, wanted))),
     check: (tree) => locks.run(tree, () => check(state, tree)),
+    checkIfSuspect: (tree) => checkIfSuspect(state, tree),
     remove: async (tree, mayGo) =>
       !isBusy(tree) &&
       locks.run(tree, async () => {
@@ -157,6 +165,7 @@ async function discard(state: State, tree: DataTree): Promise<void> {
   await state.deps.ports.data.remove(tree);
   state.stored.delete(tree);
   state.pinnedUntil.delete(tree);
+  state.suspects.delete(tree);
 }
 
 async function* moving(state: State, stream: AsyncIterable<Uint8Array>) {
@@ -179,11 +188,13 @@ function close({ open }: State, tree: DataTree): void {
 function fill(state: State, tree: DataTree, manifest: LoadedManifest) {
   const entry: Open = state.open.get(tree) ?? {
     opening: storing(state, tree, () => begin(state, tree, manifest)),
+    activeAt: -Infinity,
   };
   entry.cancelClose?.();
   state.open.set(tree, entry);
   return entry.opening.then(
     (filling) => {
+      if (entry.filling === undefined) entry.activeAt = state.deps.ports.clock.monotonic();
       entry.filling = filling;
       if (filling === undefined) close(state, tree);
       else stayOpen(state, tree);
@@ -233,12 +244,11 @@ async function borrow({ deps, stored }: State, tree: DataTree, intake: Intake): 
   }
 }
 
-/** Other transfers count with all that they still need. @throws UPLOAD_TOO_LARGE */
+/** Other active transfers count with all that they still need. @throws UPLOAD_TOO_LARGE */
 async function assertRoom({ deps, open }: State, bytes: number): Promise<void> {
-  const promised = [...open.values()].reduce(
-    (sum, { filling }) => sum + (filling?.neededBytes() ?? 0),
-    0,
-  );
+  const promised = [...open.values()]
+    .filter(({ activeAt }) => deps.ports.clock.monotonic() < activeAt + reservedMs)
+    .reduce((sum, { filling }) => sum + (filling?.neededBytes() ?? 0), 0);
   const room = (): number => Math.max(0, roomBytes(deps.ports.host(0).disk) - promised);
   if (bytes <= room() || (await deps.makeRoom(bytes + promised))) return;
   throw noRoom(deps.options.name, bytes, room());
@@ -261,7 +271,6 @@ function fillingOf(
   }
 
   async function finish(): Promise<void> {
-    const entry = state.open.get(tree);
     try {
       await storing(state, tree, seal);
       const checkedAt = state.stored.get(tree)?.checkedAt || clock.now();
@@ -269,12 +278,14 @@ function fillingOf(
     } finally {
       close(state, tree);
     }
-    if (entry?.isSuspect) await state.locks.run(tree, () => check(state, tree));
+    await checkIfSuspect(state, tree);
   }
 
   async function* keepingOpen(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const chunk of stream) {
       goOn();
+      const entry = state.open.get(tree);
+      if (entry !== undefined) entry.activeAt = clock.monotonic();
       yield chunk;
     }
   }
@@ -326,20 +337,30 @@ function checkSoon(state: State, tree: DataTree): void {
     .catch((error: unknown) => state.deps.ports.log.warn("failed to check a data set", { error }));
 }
 
+async function checkIfSuspect(state: State, tree: DataTree): Promise<void> {
+  const { suspects, locks } = state;
+  if (suspects.has(tree))
+    await locks.run(tree, async () => suspects.has(tree) && check(state, tree));
+}
+
 async function check(state: State, tree: DataTree): Promise<boolean> {
+  const { stored, suspects } = state;
   const { ports, manifests } = state.deps;
-  const before = state.stored.get(tree);
-  const entry = state.open.get(tree);
-  if (entry !== undefined) entry.isSuspect = true;
+  const before = stored.get(tree);
+  // It is checked after its last file has arrived.
+  if (state.open.has(tree)) suspects.add(tree);
   if (!before?.isWhole) return false;
   const startedAt = ports.clock.now();
   const manifest = await manifests.ofTree(tree);
   const path = manifest && (await ports.data.check(tree, manifest));
+  suspects.delete(tree);
   if (manifest !== undefined && path === undefined) {
     update(state, tree, { checkedAt: startedAt });
     return true;
   }
   ports.log.warn("a copy of a data set is damaged", { tree, path });
+  for (const other of stored.keys())
+    if (other !== tree && folderOf(other) === folderOf(tree)) suspects.add(other);
   const [from, to] = [Math.floor(before.checkedAt), ports.clock.now()];
   update(
     state,

@@ -1,6 +1,7 @@
 /** Goal: work goes where its data is, nodes fetch it before a claim, and copies are kept right. */
 import { describe, expect, it } from "vitest";
 
+import { sleep } from "../../../../src/core/sleep.ts";
 import { admin, reading, startDataCluster } from "../../../support/data-cluster.ts";
 import { versionOf } from "../../../support/data-sets.ts";
 import { range, trio } from "../../../support/group-cluster.ts";
@@ -143,8 +144,30 @@ describe("the copies of a version", () => {
     expect((await lab.find(task)).reason).toMatch(/no reachable node with an intact copy/);
     const [{ problems }] = await lab.at(async (control) => control.dataSets(admin));
     expect(problems).toMatchObject([{ cause: "lost" }]);
-    expect(await lab.put("cats", cats)).toMatchObject({ created: false, sentBytes: 4 });
+    const newer = { "new.jpg": "nn" };
+    await lab.put("cats", newer);
+    await expect(lab.put("cats@1", newer)).rejects.toMatchObject({ code: "UPLOAD_INVALID" });
+    expect(await lab.put("cats@1", cats)).toMatchObject({ created: false, sentBytes: 4 });
     expect((await lab.ended(task)).state).toBe("SUCCESS");
+    expect((await lab.version("cats")).version).toBe(2);
+  });
+
+  it("start no task while they may share a file that was found damaged", async () => {
+    const { lab, version } = await withCats(["rabbit"]);
+    await lab.put("cats", { ...cats, "new.jpg": "nn" });
+    const store = lab.machines.rabbit.data();
+    const { check } = store;
+    // After such a slow check, the next one waits for minutes.
+    store.check = async (...request) => {
+      await sleep(lab.machines.rabbit.clock.of({ enter: (act) => act() }), 10_000);
+      return check(...request);
+    };
+    lab.treeOf("rabbit", version).files.get("a.jpg").bytes = Buffer.from("oops");
+    await lab.ended(await lab.job("first", reading("cats@1")));
+    await lab.pass(11_000);
+    const task = await lab.job("second", reading("cats@2"));
+    await lab.pass(30_000);
+    expect(await lab.find(task)).toMatchObject({ state: "WAITING", cause: "data" });
   });
 
   it("are checked after a restart that came between a task's end and its check", async () => {

@@ -92,6 +92,18 @@ describe("a put", () => {
     expect((await lab.version("cats")).keepers).toEqual(["badger", "rabbit"]);
   });
 
+  it("gets the room of one that was given up", async () => {
+    const lab = await startDataCluster(["rabbit"]);
+    lab.machines.rabbit.setFreeBytes(gib + 600_000);
+    const [first, second] = ["a", "b"].map((letter) => ({ big: letter.repeat(400_000) }));
+    const { packed, manifest } = versionOf(first);
+    await lab.at((control) => control.upload(Readable.from([packed])));
+    await lab.at((control) => control.putData(admin, { name: "cats", manifest }));
+    await expect(lab.put("cats", second)).rejects.toMatchObject({ code: "UPLOAD_TOO_LARGE" });
+    await lab.pass(11_000);
+    expect((await lab.put("cats", second)).created).toBe(true);
+  });
+
   it("from a laptop ends on two machines that stay on, and work goes on without it", async () => {
     const lab = await startDataCluster([...trio, "laptop"], {}, { laptop: { sleeps: true } });
     const { version } = await lab.put("cats", cats, "laptop");
@@ -139,6 +151,11 @@ describe("with accounts, a data set", () => {
     );
     await expect(lab.put("cats", cats, "rabbit", { actor: bob })).rejects.toMatchObject(refused);
     await expect(run("bob")).rejects.toMatchObject(refused);
+    const mistyped = (actor) => lab.at((control) => control.dataSet(actor, { name: "catz" }));
+    await expect(mistyped(ada)).rejects.toThrow(/cats/);
+    await expect(mistyped(bob)).rejects.not.toThrow(/cats/);
+    const guess = lab.job("guess", { ...reading("catz"), person: { account: "bob" } });
+    await expect(guess).rejects.not.toThrow(/cats/);
     await lab.ended(await run("ada"));
     expect(readers.get("cats+ada")).toEqual({ userId: expect.any(Number) });
 
@@ -150,10 +167,16 @@ describe("with accounts, a data set", () => {
     await lab.pass(100);
     expect(readers.get("cats+ada")).not.toBe("all");
 
+    await lab.at((control) => control.shareData(ada, "cats", true));
+    await lab.remove("cats", "rabbit", ada);
+    await lab.put("cats", cats, "rabbit", { actor: ada });
+    await lab.pass(100);
+    expect(readers.get("cats+ada")).not.toBe("all");
+
     // The node has these hashes, and still asks for the content.
     expect((await lab.put("mine", cats, "rabbit", { actor: bob })).sentBytes).toBe(10);
     await lab.remove("cats", "rabbit", ada);
     const taken = await lab.put("cats", cats, "rabbit", { actor: bob });
-    expect(taken).toMatchObject({ sentBytes: 10, version: { version: 2 } });
+    expect(taken).toMatchObject({ sentBytes: 10, version: { version: 3 } });
   });
 });
