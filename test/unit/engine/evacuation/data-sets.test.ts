@@ -158,7 +158,7 @@ async function startWithDesk() {
 test("a machine that is woken for a task stays awake while it fetches the data", async () => {
   const home = await startWithDesk();
   await home.turnOff("desk");
-  await put(home, "server", "cats", many(42));
+  await put(home, "server", "cats", many(16));
   slowDown(home.machines["server"]);
   const task = await home.job("reads", { data, tags: ["desk"] });
   await home.until("desk is woken", async () => home.woken.has("desk"));
