@@ -70,7 +70,7 @@ export function lstatBelow(root: string, path: string): Promise<Stats> {
   return atEntry(root, path, (bytes) => lstat(bytes));
 }
 
-/** The names in a directory at or below a task's directory, unsorted, without links to data sets. */
+/** The names in a task's directory or one below it, unsorted, without links to data sets. */
 export async function* namesBelow(root: string, directory: string): AsyncGenerator<string> {
   // Node.js supports this encoding here, but its types do not say so.
   const options = { encoding: "buffer" as BufferEncoding };

@@ -5,7 +5,7 @@ import type { DataTree } from "../spec/data-use.ts";
 export interface DataTransfer {
   /** The `treeId`. */
   readonly id: string;
-  /** `stalled`: no reachable node sends the missing files. A state of a later release has failed. */
+  /** `stalled`: no reachable node sends the missing files. An unknown state means `failed`. */
   readonly state: "fetching" | "stalled" | "failed";
   /** Both are 0 until the node has read the manifest. */
   readonly missingBytes: number;

@@ -88,6 +88,7 @@ async function locate(
 /** Stored outputs are a tar file, which only `get` unpacks. */
 function withOutputsHint(record: TaskRecord, error: unknown): unknown {
   if (!(error instanceof BlanketError) || finalOutcome(record)?.outputs === undefined) return error;
-  const hint = `To use its declared outputs, run \`blanket get ${record.id.slice(0, shortIdDigits)} DIR --outputs\`, and then \`blanket data put NAME DIR\`.`;
+  const short = record.id.slice(0, shortIdDigits);
+  const hint = `To use its declared outputs, run \`blanket get ${short} DIR --outputs\`, and then \`blanket data put NAME DIR\`.`;
   return new BlanketError(error.code, `${error.message} ${hint}`, error.details, error);
 }

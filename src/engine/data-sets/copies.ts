@@ -29,7 +29,7 @@ export function keeperCandidates({
   });
 }
 
-/** The nodes with a whole copy, also those that are away. A keeper that fetches has lost its own. */
+/** The nodes with a whole copy, also absent ones. A keeper that fetches has lost its own. */
 export function holdersOf(deps: CopiesDeps, { tree, keepers }: DataVersion): readonly NodeId[] {
   return deps.members.all().flatMap(({ status, member: { id } }) => {
     const isKeeping = keepers.includes(id) && transferOf(deps, id, tree) === undefined;

@@ -95,7 +95,7 @@ function untilReplaced({ members }: KeepingDeps, { keepers }: DataVersion): Agai
   return waits.filter((ms) => ms > 0).toSorted((a, b) => a - b)[0];
 }
 
-/** Returns once the transfer has ended or stalled. A keeper that cannot get the files steps down. */
+/** Returns when the transfer ends or stalls. A keeper that cannot get the files steps down. */
 async function repair(deps: KeepingDeps, version: DataVersion, isCurrent: () => boolean) {
   const { ports, options, members, dataTrees, dataFetcher } = deps;
   // A `put` can complete the tree before the transfer has noticed, and `fetch` then waits no more.

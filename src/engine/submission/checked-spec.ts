@@ -33,7 +33,7 @@ import { givenHash, specOf } from "./submission-spec.ts";
 
 export type CheckedSpecDeps = CheckFileDeps & ResolveDataDeps;
 
-/** Like `specOfType`, and also resolves the data sets, checks the GPU options and applies `stays`. */
+/** Like `specOfType`, and also resolves data sets, checks GPU options and applies `stays`. */
 export async function checkedSpec(...request: Parameters<typeof specOfType>): Promise<TaskSpec> {
   const [deps, given, submittedBy, context = {}, checkStep] = request;
   // First those of the submission, so that all steps of a run get the same versions.

@@ -1,8 +1,9 @@
 import type { ErrorCode } from "../../../src/core/errors.ts";
 
 /**
- * What is asked, and what comes: a status, or the code of a refusal. In paths and in a body's `task`,
- * SUCCESS, RUNNING and what else live-rest.ts offers stand for the id of a new task in that state.
+ * What is asked, and what comes: a status, or the code of a refusal. In paths and in a body's
+ * `task`, SUCCESS, RUNNING and what else live-rest.ts offers stand for the id of a new task in that
+ * state.
  * A body is sent as JSON, but text and bytes as they are.
  */
 export type Case = readonly [

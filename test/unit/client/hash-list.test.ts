@@ -1,5 +1,5 @@
 /**
- * Goal: the cache of `data put` knows a file only while its path, size, times and inode are the same.
+ * Goal: the cache of `data put` knows a file only by the same path, size, times and inode.
  * Method: lists in a temporary cache directory.
  */
 import { expect, onTestFinished, test, vi } from "vitest";

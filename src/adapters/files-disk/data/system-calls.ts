@@ -19,7 +19,7 @@ async function loadCalls() {
 
 let calls: ReturnType<typeof loadCalls> | undefined;
 
-/** Makes all writes to the directory's file system durable. A sync for each file takes far longer. */
+/** Makes all writes to the directory's file system durable. A sync of each file is far slower. */
 export async function syncFileSystem(directory: string): Promise<void> {
   const { syncfs } = await (calls ??= loadCalls());
   const handle = await open(directory, "r");

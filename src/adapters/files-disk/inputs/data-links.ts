@@ -22,7 +22,7 @@ export function placeDataLinks(directory: string, links: readonly DataLink[] = [
   }
 }
 
-/** @throws FILE_UNKNOWN if the entry would take the place of the link, or of a directory above it */
+/** @throws FILE_UNKNOWN if the entry would replace the link, or a directory above it */
 export function assertClear(
   { path, reference }: DataLink,
   entry: Pick<SelectedEntry, "path" | "isDirectory">,
