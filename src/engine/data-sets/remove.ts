@@ -10,7 +10,6 @@ import { type DataReference, referenceText } from "../../core/spec/data-use.ts";
 import { assertReady } from "../base/session.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
-import { taskToSubmit } from "../schedules/imported-runs.ts";
 import { type CheckedSpecDeps, scheduledSpec } from "../submission/checked-spec.ts";
 import type { NewVersionDeps } from "./new-version.ts";
 
@@ -88,12 +87,7 @@ async function usesOfRuns(
 ): Promise<readonly DataReference[]> {
   const { definition, updatedBy } = schedule;
   try {
-    const spec = await scheduledSpec(
-      deps,
-      taskToSubmit(deps.members, definition),
-      updatedBy,
-      schedule,
-    );
+    const spec = await scheduledSpec(deps, definition.task, updatedBy, schedule);
     return allUsesOf(spec).map((use) => (use.chosenBy === "newest" ? { name: use.name } : use));
   } catch (error) {
     if (!(error instanceof BlanketError)) throw error;
