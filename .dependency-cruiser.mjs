@@ -67,7 +67,7 @@ const layers = {
       "plugins",
       "cli",
     ],
-    packages: ["@modelcontextprotocol/server", "@oclif/core", "string-width-8", "uqr"],
+    packages: ["@modelcontextprotocol/server", "@oclif/core", "string-width", "uqr"],
     builtins: true,
   },
 };

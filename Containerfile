@@ -1,5 +1,6 @@
 # Builds an image from the archive that `npm run release` wrote. See docs/install.md.
-# Another base needs glibc 2.28 or newer, libstdc++, bash, and catatonit or apt-get.
+# Another base needs glibc 2.28 or newer, libstdc++, bash, and either apt-get or both
+# catatonit and libatomic.
 ARG BASE=debian:12-slim
 
 FROM $BASE AS unpacked
@@ -10,12 +11,13 @@ RUN arch=$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/') \
   && mkdir /blanket && tar -xzf $(cut -d ' ' -f 3 wanted) -C /blanket --strip-components=1
 
 FROM $BASE
-RUN command -v catatonit || { apt-get update \
-  && apt-get install -y --no-install-recommends catatonit && rm -rf /var/lib/apt/lists/*; }
+COPY --from=unpacked /blanket /opt/blanket
+RUN command -v catatonit && /opt/blanket/node_modules/node-linux-*/bin/node --version \
+  || { apt-get update && apt-get install -y --no-install-recommends catatonit libatomic1 \
+  && rm -rf /var/lib/apt/lists/*; }
 RUN echo 'blanket:x:8773:8773::/home/blanket:/bin/sh' >>/etc/passwd \
   && echo 'blanket:x:8773:' >>/etc/group \
   && mkdir -p -m 700 /data /home/blanket && chown 8773:8773 /data /home/blanket
-COPY --from=unpacked /blanket /opt/blanket
 
 # A number, so that an orchestrator can verify that it is not root.
 USER 8773:8773

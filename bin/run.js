@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Uses old syntax so that any Node.js can parse it and report the required version.
 var major = Number(process.versions.node.split(".")[0]);
-if (major < 24) {
+if (major < 26) {
   import("node:fs").then(reportOldNode, function () {
     reportOldNode(undefined);
   });
@@ -11,9 +11,9 @@ if (major < 24) {
 
 function reportOldNode(fs) {
   var found = process.version + " (" + process.execPath + ")";
-  var advice = "Install Node 24" + (fs && canDownloadNode() ? ", or " + download(fs) : "");
+  var advice = "Install Node 26" + (fs && canDownloadNode() ? ", or " + download(fs) : "");
   process.stderr.write(
-    "blanket requires Node 24 or newer, but found " + found + ". " + advice + ".\n",
+    "blanket requires Node 26 or newer, but found " + found + ". " + advice + ".\n",
   );
   process.exit(1);
 }

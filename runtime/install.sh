@@ -6,7 +6,7 @@ set -e
 CDPATH='' cd -P -- "$(dirname -- "$0")"
 # A checkout gets Node.js with its development dependencies.
 if [ -d ../src ]; then exit 0; fi
-if node -e 'process.exit(parseInt(process.versions.node) >= 24 ? 0 : 1)'; then exit 0; fi
+if node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'; then exit 0; fi
 
 # The flags override the settings that the calling npm passes on in the environment.
 unset npm_config_allow_scripts
@@ -17,7 +17,7 @@ for node in node_modules/node-linux-*/bin/node; do
   if [ ! -e "$node" ]; then
     case $(uname -sm) in
       "Linux x86_64" | "Linux aarch64")
-        echo "blanket: cannot download Node 24 with npm; try again, or install Node 24 first." >&2
+        echo "blanket: cannot download Node 26 with npm; try again, or install Node 26 first." >&2
         exit 1
         ;;
     esac
@@ -29,4 +29,4 @@ for node in node_modules/node-linux-*/bin/node; do
 done
 # The client library still works, so this does not fail the installation.
 rm -rf node_modules
-echo "blanket: npm has no Node 24 that runs on this system; install Node 24 or newer." >&2
+echo "blanket: npm has no Node 26 that runs on this system; install Node 26 or newer." >&2

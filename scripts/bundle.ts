@@ -162,7 +162,7 @@ async function bundle(entry: string, options: BuildOptions): Promise<void> {
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node24",
+    target: "node26",
     minify: true,
     logLevel: "warning",
     ...options,

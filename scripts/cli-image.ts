@@ -20,7 +20,7 @@ const options = {
   write: false,
   format: "cjs",
   platform: "node",
-  target: "node24",
+  target: "node26",
   preserveSymlinks: true,
   define: { "import.meta.url": "__url" },
   logLevel: "warning",

@@ -26,9 +26,9 @@ if [ ! -e node_modules/.bin/tsc ]; then
   exit 1
 fi
 sh scripts/link-node.sh
-if ! node -e 'process.exit(parseInt(process.versions.node) >= 24 ? 0 : 1)'; then
-  echo "blanket requires Node 24 or newer, but found $(node --version), and npm installed none" \
-    "that runs on this system. Install Node 24." >&2
+if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'; then
+  echo "blanket requires Node 26 or newer, but found $(node --version), and npm installed none" \
+    "that runs on this system. Install Node 26." >&2
   exit 1
 fi
 npm run -s build --global=false --location=project

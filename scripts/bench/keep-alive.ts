@@ -47,7 +47,7 @@ export function connect(url: string, token?: string): Connection {
 function readAnswers(socket: Socket): () => Promise<Answer> {
   let next: PromiseWithResolvers<Answer> | undefined;
   let received: Buffer = Buffer.alloc(0);
-  socket.on("data", (chunk) => {
+  socket.on("data", (chunk: Buffer) => {
     received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
     const answer = parseAnswer(received);
     if (answer === undefined) return;

@@ -1,12 +1,9 @@
-#!/usr/bin/env -S node --disable-warning=ExperimentalWarning --
-// The start of the client package's `blanket`. npm copies these flags into its Windows wrappers.
-// Without `--`, Node.js takes --env-file for itself. Node.js 22.15 calls `fs.glob` experimental.
+#!/usr/bin/env -S node --
+// The start of the client package's `blanket`. npm copies the flag into its Windows wrappers.
+// Without `--`, Node.js takes --env-file for itself.
 "use strict";
-{
-  const [major, minor] = process.versions.node.split(".").map(Number);
-  if (major < 22 || (major === 22 && minor < 15)) {
-    const found = `${process.version} (${process.execPath})`;
-    process.stderr.write(`blanket requires Node 22.15 or newer, but found ${found}. Upgrade it.\n`);
-    process.exit(1);
-  }
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  const found = `${process.version} (${process.execPath})`;
+  process.stderr.write(`blanket requires Node 26 or newer, but found ${found}. Upgrade it.\n`);
+  process.exit(1);
 }

@@ -26,7 +26,7 @@ export async function writeClientTree(directory: string): Promise<void> {
     type: "module",
     bin: { blanket: launcher },
     main,
-    engines: { node: ">=22.15" },
+    engines: { node: ">=26" },
   };
   const copied = [
     ...pathsIn("bin/completion"),

@@ -21,7 +21,7 @@ const options = {
   metafile: true,
   format: "esm",
   platform: "node",
-  target: "node24",
+  target: "node26",
   // Resolve packages as Node.js does, without the `module` condition.
   conditions: [] as string[],
   preserveSymlinks: true,

@@ -89,7 +89,7 @@ function createSender(options: HttpOptions) {
 
   function send(request: HttpRequest): Promise<IncomingMessage> {
     refuseDots(request.path);
-    const { promise, resolve, reject } = withResolvers<IncomingMessage>();
+    const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
     const sent = library.request(base + request.path, {
       method: request.method,
       agent,
@@ -197,16 +197,6 @@ function refuseDots(path: string): void {
   const dots = /\/(?<name>\.{1,2})(?=[/?]|$)/.exec(path)?.groups?.["name"];
   if (dots === undefined) return;
   throw new BlanketError("COMMAND_INVALID", `"${dots}" is not a valid name or id.`);
-}
-
-/** `Promise.withResolvers`, which Node 20 lacks. */
-function withResolvers<T>() {
-  let resolve!: (value: T | Promise<T>) => void;
-  let reject!: (reason: unknown) => void;
-  const promise = new Promise<T>((...settlers) => {
-    [resolve, reject] = settlers;
-  });
-  return { promise, resolve, reject };
 }
 
 /** Like the request's option `signal`, whose set-up is slow in a new process. */

@@ -1,4 +1,4 @@
-/** The package's entry point. Everything that it loads must also run on Node 20. */
+/** The package's entry point. */
 export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 export type { DataFile } from "../core/data/manifest.ts";
 export type { DataSetView, DataVersionView } from "../core/data/view.ts";

@@ -26,7 +26,7 @@ export function trustMachineCas(environment: NodeJS.ProcessEnv): void {
   const intact = added.flatMap(([, pem]) =>
     orUndefined(() => new X509Certificate(pem)) ? pem : [],
   );
-  process.getBuiltinModule("node:tls").setDefaultCACertificates?.([...own.values(), ...intact]);
+  process.getBuiltinModule("node:tls").setDefaultCACertificates([...own.values(), ...intact]);
   applied = added.join();
 }
 

@@ -147,14 +147,12 @@ function seedsOf(own: readonly string[], others: readonly NodeAddresses[]): read
   const all = [own, ...others.map(({ announced }) => announced)].flat();
   const ranked = others.flatMap(({ announced, connected = "" }) => {
     const isConnected = (address: string): boolean => peerAddressOf(address).host === connected;
-    return (
-      reachableAddresses(announced)
-        .filter((each) => !isLoopbackAddress(each) || (isLocal && isLoopback(connected)))
-        // An address that several machines have, such as a container bridge's, leads to none.
-        .filter((each) => all.indexOf(each) === all.lastIndexOf(each))
-        .toSorted((a, b) => Number(isConnected(b)) - Number(isConnected(a)))
-        .map((address, rank) => ({ address, rank }))
-    );
+    return reachableAddresses(announced)
+      .filter((each) => !isLoopbackAddress(each) || (isLocal && isLoopback(connected)))
+      // An address that several machines have, such as a container bridge's, leads to none.
+      .filter((each) => all.indexOf(each) === all.lastIndexOf(each))
+      .toSorted((a, b) => Number(isConnected(b)) - Number(isConnected(a)))
+      .map((address, rank) => ({ address, rank }));
   });
   const rest = ranked.toSorted((a, b) => a.rank - b.rank).map(({ address }) => address);
   return [...first, ...rest].slice(0, limits.tokenAddressesMax);

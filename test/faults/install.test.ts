@@ -153,6 +153,7 @@ describe("machines over ssh", () => {
 
   test.for([
     ["an old glibc", fake("getconf", "echo glibc 2.17"), /glibc 2\.17.*needs glibc 2\.28/],
+    ["no libatomic", fake("ldconfig", "echo libc.so.6"), /install the package libatomic1/],
     ["a wrong clock", fake("date", 'exec /bin/date -d "1 hour" "$@"'), /clock is (1h|59m).* ahead/],
     [
       "another architecture",

@@ -7,7 +7,7 @@
 import { spawn } from "node:child_process";
 import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
@@ -16,7 +16,6 @@ import { runTool } from "../support/fault-tree.ts";
 import { needs } from "../support/needs.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { buildClientPackage } from "../support/release.ts";
-import { testTool } from "../support/test-tools.ts";
 
 needs("tar");
 
@@ -28,7 +27,7 @@ let node: TestNode;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "blanket-client-"));
   installed = join(directory, "npm/lib/node_modules/blanket-cli");
-  PATH = `${directory}/npm/bin:${await testTool("node22")}/node/bin:/usr/bin:/bin`;
+  PATH = `${directory}/npm/bin:${dirname(process.execPath)}:/usr/bin:/bin`;
   archive = await buildClientPackage(directory);
   const install = ["install", "--global", "--offline", "--prefix", "npm", archive];
   const { code, stderr } = await runTool(directory, "npm", install);
@@ -52,7 +51,7 @@ test("it is small, and needs no other package, no compiler and no script", async
   const manifest = JSON.parse(readFileSync(join(installed, "package.json"), "utf8"));
   expect(Object.keys(manifest).filter((key) => /scripts|dependencies/i.test(key))).toEqual([]);
   expect(globSync("**/{*.node,node_modules}", { cwd: installed })).toEqual([]);
-  expect((await run("blanket version")).out).toContain("Node v22.15.0");
+  expect((await run("blanket version")).out).toContain(`Node ${process.version}`);
 });
 
 test("it sends a project, follows its log and fetches its results", async () => {

@@ -23,7 +23,7 @@ test("a project that installs from git runs a task and keeps its own Node.js", a
   await site.expectToRunTask(join(project, "node_modules/.bin/blanket"));
 });
 
-test("a fresh clone runs a task after npm ci, and its scripts use Node 24", async () => {
+test("a fresh clone runs a task after npm ci, and its scripts use Node 26", async () => {
   const clone = site.directory("clone");
   await site.run(clone, "git", "clone", "-q", site.repository, ".");
   await site.run(clone, "npm", "ci");

@@ -13,7 +13,6 @@ export async function testTool(
     | "jupyter"
     | "mcp"
     | "nginx"
-    | "node22"
     | "promtool"
     | "pytest"
     | "python"

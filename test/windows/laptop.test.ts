@@ -12,7 +12,7 @@ import { openScreenOf } from "../support/hosts/screen.ts";
 import { archiveWith } from "../support/hosts/ssh-hosts.ts";
 import { needs } from "../support/needs.ts";
 import { useSite, useSsh } from "./support/site.ts";
-import { home, programs } from "./support/wine.ts";
+import { home } from "./support/wine.ts";
 
 needs("tmux");
 const site = useSite();
@@ -170,15 +170,12 @@ test.each([
   expect(await site().run("", `blanket ${line}`)).toMatchObject({ code: 2, err: saying(advice) });
 });
 
-test("the oldest Node.js runs the CLI and the JavaScript client", async () => {
-  write("oldest", {
-    "in.txt": "sent\n",
+test("a program imports the JavaScript client", async () => {
+  write("program", {
     "main.mjs": `import { createClient } from "file:///C:/npm/node_modules/blanket-cli/dist/client/index.js";
-      console.log((await createClient({}).whoami()).name, process.version);`,
+      console.log((await createClient({}).whoami()).name);`,
   });
-  const path = String.raw`set PATH=${programs}\node22\bin;%PATH%`;
-  expect(await output("oldest", `${path}\nnode main.mjs`)).toBe("laptop v22.15.0\n");
-  expect(await output("oldest", `${path}\nblanket run -f . --follow -- cat in.txt`)).toBe("sent\n");
+  expect(await output("program", "node main.mjs")).toBe("laptop\n");
 });
 
 describe("on a terminal", () => {

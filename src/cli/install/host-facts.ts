@@ -13,6 +13,8 @@ export interface HostFacts extends Place {
   readonly arch: string | undefined;
   /** Such as `glibc 2.36`. Empty for another C library. */
   readonly libc: string;
+  /** False if `ldconfig` cannot tell. */
+  readonly lacksLibatomic: boolean;
   readonly freeBytes: number;
   /** How far its clock is at least ahead of this machine's. */
   readonly clockOffsetMs: number;
@@ -27,7 +29,7 @@ const architectures: Readonly<Record<string, string>> = {
   "Linux x86_64": "x64",
   "Linux aarch64": "arm64",
 };
-/** What the builds of Node.js 24 need. */
+/** What the builds of Node.js 26 need. */
 const glibcMinorMin = 28;
 /** The program, and the 256 MiB below which `doctor` calls a disk full. */
 const freeMegabytesMin = 450;
@@ -44,6 +46,7 @@ export function readHostFacts(
     system,
     arch: architectures[system],
     libc,
+    lacksLibatomic: told["libatomic"] === "0",
     freeBytes: Number(free || Infinity) * 1_024,
     clockOffsetMs: at - Math.min(Math.max(at, askedAt), answeredAt),
     current,
@@ -55,11 +58,14 @@ export function readHostFacts(
 }
 
 /** Why an archive cannot be installed there, if it cannot. */
-export function whyUnfit({ system, arch, libc, freeBytes, prefix }: HostFacts): string | undefined {
+export function whyUnfit(facts: HostFacts): string | undefined {
+  const { system, arch, libc, freeBytes, prefix } = facts;
   if (arch === undefined) return `it is ${system}, and a node needs Linux on x64 or arm64.`;
   if (Number(/^glibc 2\.(\d+)/.exec(libc)?.[1] ?? 0) < glibcMinorMin) {
     return `it has ${libc || "no glibc"}, and this build needs glibc 2.${glibcMinorMin} or newer; upgrade the system, or see docs/install-reference.md#alpine-and-other-systems.`;
   }
+  if (facts.lacksLibatomic)
+    return "it lacks libatomic, which Node.js needs; install the package libatomic1 there, or libatomic on Fedora and RHEL.";
   if (freeBytes >= freeMegabytesMin * 1e6) return undefined;
   return `the disk of ${prefix} has ${Math.floor(freeBytes / 1e6)} MB free, and a node needs ${freeMegabytesMin} MB; free some space, or choose another disk with \`add --prefix\`.`;
 }

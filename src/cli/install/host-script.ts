@@ -69,6 +69,7 @@ const describe = String.raw`
 say fact time "$(date +%s.%N)"
 say fact system "$(uname -s) $(uname -m)"
 say fact libc "$(getconf GNU_LIBC_VERSION 2>/dev/null)"
+say fact libatomic "$(known=$(ldconfig -p 2>/dev/null) && echo "$known" | grep -cF libatomic.so.1)"
 say fact free "$(df -Pk "$above" | { read -r _; read -r _ _ _ free _; echo "$free"; })"
 say fact scope "$scope"
 say fact prefix "$prefix"

@@ -1,4 +1,4 @@
-import stringWidth from "string-width-8";
+import stringWidth from "string-width";
 
 /**
  * Latin, Greek and Cyrillic letters, and the symbols that Blanket prints: one column each. Such

@@ -1,6 +1,5 @@
 import { join } from "node:path";
 
-import { groupBy } from "../../client/files/group-by.ts";
 import type { Sources } from "../../client/uploads/sources.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { limits } from "../../core/limits.ts";
@@ -33,7 +32,7 @@ function dataIn({ path, destination, entries }: Sources["trees"][number]): Sized
   const files = entries.filter((entry) => entry.kind === "file");
   const whole = { path, sizeBytes: bytesOfAll(files) };
   if (destination !== "." || whole.sizeBytes < limits.dataHintBytes) return whole;
-  const tops = groupBy(files, topOf).map((group) => ({
+  const tops = [...Map.groupBy(files, topOf).values()].map((group) => ({
     path: join(path, topOf(group[0] ?? whole)),
     sizeBytes: bytesOfAll(group),
   }));

@@ -14,7 +14,7 @@ export function createLongCalls(http: Http): { readonly run: LongCall; close(): 
     async run(options, act) {
       const { signal: given, onProgress: report } = options;
       const own = new AbortController();
-      // This adds no listener to the caller's signal. Node 20 prints a warning at the eleventh.
+      // This adds no listener to the caller's signal.
       const signal = given ? AbortSignal.any([given, own.signal]) : own.signal;
       process.getBuiltinModule("node:events").setMaxListeners(0, signal);
       let failure: unknown;

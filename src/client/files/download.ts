@@ -26,7 +26,6 @@ import { recorded } from "./download-record.ts";
 import { environmentNotices } from "./environments.ts";
 import { checkExclude, withoutExcluded } from "./exclude.ts";
 import { fetchForDirectory } from "./fetch.ts";
-import { groupBy } from "./group-by.ts";
 import { createItemsTable, type ItemSource, itemsTableName } from "./items-table.ts";
 import type { ResultRequests } from "./results.ts";
 import {
@@ -175,7 +174,9 @@ async function saveGroup(
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
       const savable = leaves.filter((leaf) => hasRun(leaf) && hasFolder(leaf, omitted));
-      yield* groupBy(savable, (leaf) => (sharesTarball(leaf) ? leaf.task.id : leaf.path.join("/")));
+      yield* Map.groupBy(savable, (leaf) =>
+        sharesTarball(leaf) ? leaf.task.id : leaf.path.join("/"),
+      ).values();
     }
   }
 

@@ -6,7 +6,6 @@ import { bytesText } from "../../core/bytes.ts";
 import { shownName } from "../../core/file-name.ts";
 import { environmentMarkers, isExcludable } from "../../core/output/exclude.ts";
 import { countText } from "../../present/count.ts";
-import { groupBy } from "./group-by.ts";
 import { listTree } from "./local-tree.ts";
 
 /** The file that makes `place` a virtual environment, if any. `place` may be a link to one. */
@@ -39,7 +38,11 @@ function excludeFlag(name: string): string {
 
 /** Names the environments in a download, with one line for all that have the same name. */
 export function environmentNotices(directory: string, optionFor = excludeFlag): readonly string[] {
-  const groups = groupBy(environmentsIn(directory, ".").toSorted(), (path) => posix.basename(path));
+  const groups = [
+    ...Map.groupBy(environmentsIn(directory, ".").toSorted(), (path) =>
+      posix.basename(path),
+    ).values(),
+  ];
   return groups.map((paths) => {
     const first = shownName(paths[0] ?? "");
     const size = bytesText(paths.reduce((sum, one) => sum + measureTree(directory, one).bytes, 0));

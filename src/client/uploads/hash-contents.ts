@@ -22,7 +22,7 @@ export function hashAll(
 ): Promise<readonly Hashed[]> {
   const total = bytesOfAll(contents);
   const pace = createPace();
-  const spareBuffers: Uint8Array[] = [];
+  const spareBuffers: Uint8Array<ArrayBuffer>[] = [];
   const machine = thisMachine();
   let done = 0;
   let turn: Promise<unknown> = Promise.resolve();

@@ -4,7 +4,6 @@ import { tarBytesOf } from "../../archive/pack.ts";
 import { blockBytes } from "../../archive/tar-header.ts";
 import { limits } from "../../core/limits.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
-import { groupBy } from "../files/group-by.ts";
 import type { TreeEntry } from "./local-file.ts";
 
 /** Entries that travel as one tar file of exactly `sizeBytes`. */
@@ -80,7 +79,7 @@ function split(items: readonly Item[], target: number): readonly (readonly Item[
   if (sizeOf(items) <= target) return [items];
   const isLarge = ({ tarBytes }: Item) => tarBytes > target / 2;
   const small = items.filter((item) => !isLarge(item));
-  const folders = groupBy(small, ({ top }) => top);
+  const folders = [...Map.groupBy(small, ({ top }) => top).values()];
   const isOwn = (folder: readonly Item[]) => sizeOf(folder) > target;
   const groups = [folders.filter((folder) => !isOwn(folder)).flat(), ...folders.filter(isOwn)];
   return [

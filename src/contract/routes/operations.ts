@@ -17,7 +17,7 @@ export const Disk = Type.Object({
 const Version = Type.Object({
   version: Type.String({ examples: ["0.6.0"] }),
   commit: Type.Union([Type.String(), Type.Null()]),
-  node: Type.String({ description: "The Node.js version.", examples: ["v24.21.0"] }),
+  node: Type.String({ description: "The Node.js version.", examples: ["v26.15.1"] }),
   platform: Type.String({ examples: ["linux-x64"] }),
 });
 export type VersionView = Static<typeof Version>;

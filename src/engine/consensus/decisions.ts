@@ -116,8 +116,13 @@ export function createDecisions(deps: DecisionsDeps): Decisions {
     const response = await deps.members.rpc.call(voter, rpcRequest, waitMs);
     return response?.kind === "register" ? response.reply : undefined;
   };
-  const [rounds, prepared] = [new WeakMap(), new WeakMap()];
-  const state: State = { deps, queue: createKeyedQueue(), rounds, prepared, askVoter };
+  const state: State = {
+    deps,
+    queue: createKeyedQueue(),
+    rounds: new WeakMap(),
+    prepared: new WeakMap(),
+    askVoter,
+  };
   return {
     askVoter,
     keepPrepared: (task, promised) => keepPrepared(state, task, promised, 0),

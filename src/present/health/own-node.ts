@@ -61,7 +61,7 @@ type Build = ReturnType<typeof findingOn>;
 
 /** Connections and task files need several hundred descriptors, and more with many log readers. */
 const filesMin = 1_024;
-const nodeVersionMin = 24;
+const nodeVersionMin = 26;
 
 export function ownFindings(facts: OwnFacts, view?: NodeView): readonly Finding[] {
   const { node, disk, archiveBytes, unusedUploads, plugins = [] } = facts.status;

@@ -78,13 +78,11 @@ const numRuns = Number(process.env["BLANKET_RUNS"] ?? 3);
 const arrays = [everything, ...fc.sample(array, { numRuns, unbiased: true })];
 
 function withoutIdsAndTimes(text: string): string {
-  return (
-    text
-      .replaceAll(/\b[\da-f]{8}(-[\da-f-]{27})?\b/g, "ID")
-      .replaceAll(/\b(in|after) (\d[\d.]*m?s|\d+m ?\d*s?)\b/g, "$1 TIME")
-      // Members are downloaded at once, and named as they finish.
-      .replaceAll(/(^ID: left out .*\n)+/gm, (lines) => lines.split(/^/m).toSorted().join(""))
-  );
+  return text
+    .replaceAll(/\b[\da-f]{8}(-[\da-f-]{27})?\b/g, "ID")
+    .replaceAll(/\b(in|after) (\d[\d.]*m?s|\d+m ?\d*s?)\b/g, "$1 TIME")
+    // Members are downloaded at once, and named as they finish.
+    .replaceAll(/(^ID: left out .*\n)+/gm, (lines) => lines.split(/^/m).toSorted().join(""));
 }
 
 async function seen(...words: string[]) {

@@ -32,7 +32,7 @@ const type = {
 };
 const sound: Facts = {
   url: "http://127.0.0.1:8773",
-  version: { version: "0.1.0", commit: null, node: "v24.21.0", platform: "linux-x64" },
+  version: { version: "0.1.0", commit: null, node: "v26.15.1", platform: "linux-x64" },
   status: {
     pid: 1,
     uptimeSeconds: 1,
@@ -96,7 +96,7 @@ it("does not end with no problems while tasks are held", () => {
 
 it("is content with a sound node", () => {
   expect(renderFindings(examine(sound, now), { colour: false })).toBe(
-    `ok  node     rabbit runs 0.1.0 on Node v24.21.0, linux-x64
+    `ok  node     rabbit runs 0.1.0 on Node v26.15.1, linux-x64
 ok  keeper   koffi is loaded, so commands start with posix_spawn
 ok  disk     50 GB of 100 GB free, archived tasks use 1.5 GB
 ok  files    the open file limit is 1,048,576
@@ -116,7 +116,7 @@ const away = { state: "dead", lastSeenAt: "2026-11-24T10:06:00.000Z" } as const;
 
 describe("a fault", () => {
   it.each<[string, Partial<Facts>]>([
-    ["upgrade to Node 24", { version: { ...version, node: "v22.1.0" } }],
+    ["upgrade to Node 26", { version: { ...version, node: "v22.1.0" } }],
     ["the disk is full", { status: { ...status, problems: ["the disk is full"] } }],
     ["free up space", { status: { ...status, disk: { freeBytes: 1, totalBytes: 1e12 } } }],
     ["otter is low on disk", { nodes: [rabbit, { ...otter, disk: { ...disk, freeBytes: 1 } }] }],

@@ -15,7 +15,7 @@ const desk = node("desk", { sleeps: true });
 const saying = (pattern: RegExp) => ({ text: expect.stringMatching(pattern) });
 
 function findingsOf(nodes, more = {}) {
-  const version = { version: "0.1.0", node: "v24.21.0", platform: "linux-x64" };
+  const version = { version: "0.1.0", node: "v26.15.1", platform: "linux-x64" };
   const status = {
     node: "rabbit",
     problems: [],

@@ -96,11 +96,11 @@ test("says in one sentence what to install if Node is too old or missing", async
   const sentence = (end) => ({
     code: 1,
     out: "",
-    err: expect.stringMatching(`^blanket requires Node 24 or newer, but found .+${end}\\.\n$`),
+    err: expect.stringMatching(`^blanket requires Node 26 or newer, but found .+${end}\\.\n$`),
   });
   const libc = (header) => `process.report.getReport = () => ({ header: ${header} });`;
   expect(onOldNode(libc("{ glibcVersionRuntime: '2.36' }"))).toEqual(sentence("install.sh.+"));
-  expect(onOldNode(libc("{}"))).toEqual(sentence("Install Node 24"));
+  expect(onOldNode(libc("{}"))).toEqual(sentence("Install Node 26"));
   rmSync(at("tools/node"));
-  expect(run()).toEqual(sentence("Install Node 24"));
+  expect(run()).toEqual(sentence("Install Node 26"));
 });

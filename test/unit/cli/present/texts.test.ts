@@ -2,7 +2,7 @@
  * Goal: times, ids and columns are short, and nothing that a task says can move the cursor.
  * Method: single values.
  */
-import stringWidth from "string-width-8";
+import stringWidth from "string-width";
 import { expect, test } from "vitest";
 
 import { shareBar } from "../../../../src/cli/present/progress-bar.ts";
