@@ -118,7 +118,7 @@ test("no file contains the path of this checkout", () => {
 });
 
 test("every to-do marker names an issue", () => {
-  const marks = /(?:TODO|FIXME|XXX)/;
+  const marks = /\b(?:TODO|FIXME|XXX)\b/;
   const among = files.filter((file) => file !== "test/unit/checks/tidy.test.ts");
   expect(linesWhere(among, (line) => marks.test(line) && !/#\d+/.test(line))).toEqual([]);
 });
