@@ -1,5 +1,5 @@
 /** Goal: a list gives back the addresses that were written, and no error shows a password. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { fullAddress, splitAddresses } from "../../src/client/base-url.ts";
@@ -13,8 +13,8 @@ const address = fc.oneof(
   fc.stringMatching(/^ssh:\/\/(?:ada(?:@lab)?@)?(?:[a-c]{1,3}|\[::1\])(?::22)?(?:\/8783)?$/),
 );
 
-test("a list splits into its addresses, also after it was stored", () => {
-  fc.assert(
+test("a list splits into its addresses, also after it was stored", async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(address, { minLength: 1 }),
       fc.constantFrom(",", " , ", ",,"),
@@ -28,8 +28,8 @@ test("a list splits into its addresses, also after it was stored", () => {
   );
 });
 
-test("a password is in no address or error", () => {
-  fc.assert(
+test("a password is in no address or error", async () => {
+  await fc.assert(
     fc.property(
       address,
       fc.stringMatching(/^(?:ssh|http):\/\/ada:(?:WORD[,/?#@ ]?){1,4}@b$/),

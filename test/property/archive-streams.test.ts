@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { buffer } from "node:stream/consumers";
 import { gunzipSync } from "node:zlib";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { gzipped } from "../../src/archive/gzip.ts";
@@ -40,7 +40,7 @@ async function* chunked(bytes: Buffer, sizes: readonly number[] = []) {
 
 it("writes gzip that zlib reads, with the same bytes for any chunking", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(runs, { maxLength: 4 }), chunkSizes, async (parts, sizes) => {
+    fc.property(fc.array(runs, { maxLength: 4 }), chunkSizes, async (parts, sizes) => {
       const content = Buffer.concat(parts);
       const zipped = await buffer(gzipped(chunked(content, sizes)));
       expect(gunzipSync(zipped).equals(content)).toBe(true);
@@ -62,7 +62,7 @@ it("compresses only the zeros between small random files", async () => {
     maxLength: 3,
   });
   await fc.assert(
-    fc.asyncProperty(files, async (sizes) => {
+    fc.property(files, async (sizes) => {
       const unit = sizes.flatMap(([data, zeros]) => [noise(data), Buffer.alloc(zeros)]);
       const content = Buffer.alloc(2 * blockBytes, Buffer.concat(unit));
       const zipped = await buffer(gzipped(chunked(content)));
@@ -89,7 +89,7 @@ const entries = fc.oneof(
 
 it("continues a tar file from any byte", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(entries, { maxLength: 6 }), fc.nat(), async (all, chosen) => {
+    fc.property(fc.array(entries, { maxLength: 6 }), fc.nat(), async (all, chosen) => {
       const whole = await buffer(tarOf(all));
       const starts = [chosen % whole.length, whole.length];
       let border = 0;

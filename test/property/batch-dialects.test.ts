@@ -31,7 +31,7 @@ const jobs = uniqueArray(
   { selector: ({ id }) => id, minLength: 1, maxLength: 5 },
 );
 
-it("reads qstat -f wherever its lines are wrapped", () => {
+it("reads qstat -f wherever its lines are wrapped", async () => {
   const check = property(jobs, nat(60), (all, extra) => {
     const wrap = (line: string) => line.replaceAll(new RegExp(`.{${20 + extra}}`, "g"), "$&\n\t");
     const records = all.map(({ id, phase, text }) => {
@@ -51,10 +51,10 @@ it("reads qstat -f wherever its lines are wrapped", () => {
       })),
     });
   });
-  assert(check, runs);
+  await assert(check, runs);
 });
 
-it("reads qstat -xml, and takes no cut-off part of it for all jobs", () => {
+it("reads qstat -xml, and takes no cut-off part of it for all jobs", async () => {
   const check = property(jobs, nat(), (all, cut) => {
     const records = all.map(({ id, phase, text }) => {
       const name = text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
@@ -67,15 +67,15 @@ it("reads qstat -xml, and takes no cut-off part of it for all jobs", () => {
     });
     expect(listingOf(sge, printed(xml.slice(0, cut % xml.length))).kind).toBe("unanswered");
   });
-  assert(check, runs);
+  await assert(check, runs);
 });
 
-it("takes arbitrary text for no answer", () => {
+it("takes arbitrary text for no answer", async () => {
   const garbage = string().map((text) => printed(`?${text}`));
   const check = property(garbage, constantFrom(pbs, sge), (result, dialect) => {
     expect(dialect.readSubmission(result).kind).toBe("unanswered");
     expect(dialect.readListing(result).kind).toBe("unanswered");
     expect(listingOf(pbs, printed("1.head\n"), result).kind).toBe("unanswered");
   });
-  assert(check, runs);
+  await assert(check, runs);
 });

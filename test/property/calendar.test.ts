@@ -2,7 +2,7 @@
  * Goal: ticks strictly increase, nominal times convert back, and no text crashes the parser.
  * Method: random expressions around real clock changes; a plain day-by-day search as the oracle.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { timetable } from "../../src/calendar/calendar.ts";
@@ -29,8 +29,8 @@ const whens = fc.oneof(
   fc.constantFrom("R/2001-01-31T02:30/P1M", "R/2001-01-31T02:30Z/P1D", "R/2001-01-31/P1DT7M"),
 );
 
-test("ticks increase, do not depend on where the search starts, and survive as nominal times", () => {
-  fc.assert(
+test("ticks increase, do not depend on where the search starts, and survive as nominal times", async () => {
+  await fc.assert(
     fc.property(whens, nearChange, fc.string(), (when, [timezone, start], seed) => {
       const table = timetable({ when, timezone, seed, anchor: 1_234 });
       expect(table.instant(table.nominal(start))).toBe(start);
@@ -74,9 +74,9 @@ const weekdays = fc.tuple(fc.constantFrom(0, 5, 7), fc.nat(6)).map(([day, nth]) 
   return [`${day}${suffix}`, (date) => date.getUTCDay() === day % 7 && (nth === 0 || isWeek(date))];
 });
 
-test("lists of days match the days that each of their items matches", () => {
+test("lists of days match the days that each of their items matches", async () => {
   const lists = [days, weekdays].map((items) => fc.array(items, { maxLength: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(...lists, fc.integer({ min: 20_000, max: 30_000 }), (ofMonth, ofWeek, first) => {
       const [dom, dow] = [ofMonth, ofWeek].map(
         (list) => list.map(([text]) => text).join(",") || "*",
@@ -98,7 +98,7 @@ test("lists of days match the days that each of their items matches", () => {
   );
 });
 
-test("any text gives a timetable or FIELD_INVALID", () => {
+test("any text gives a timetable or FIELD_INVALID", async () => {
   const pieces = "* * * * 0 1 7 31 99999999999999999999 - / , # L W H ? ( ) fri feb".split(" ");
   const field = fc.string({ unit: fc.constantFrom(...pieces), minLength: 1, maxLength: 2 });
   const garbage = fc.oneof(
@@ -108,7 +108,7 @@ test("any text gives a timetable or FIELD_INVALID", () => {
       .map((parts) => parts.join("")),
   );
   const zones = fc.oneof({ arbitrary: fc.constant("UTC"), weight: 9 }, fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(garbage, zones, fc.double(), (when, timezone, after) => {
       let outcome = "FIELD_INVALID";
       try {

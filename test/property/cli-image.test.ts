@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { encodeImage } from "../../scripts/cli-image.ts";
@@ -18,10 +18,10 @@ const id = fc.stringMatching(/^[ab/.]{1,4}$/);
 
 it("an image has each module under its own id", async () => {
   const path = join(await tempDirectory(), "image");
-  const sources = new Map(fc.sample(fc.tuple(id, text), runs));
+  const sources = new Map(await fc.sample(fc.tuple(id, text), runs));
   writeFileSync(path, encodeImage("hash", sources));
   const image = openImage(path);
-  fc.assert(
+  await fc.assert(
     fc.property(id, (each) => {
       expect(image.source(each)).toBe(sources.get(each));
     }),
@@ -40,7 +40,7 @@ it("a cache file with a changed byte or a missing end is ignored", async () => {
     compiled: fc.array(fc.nat()),
     code,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(entries, fc.nat(), (entry, place) => {
       cache.write("run", entry);
       expect(cache.read("run")).toEqual(entry);

@@ -3,7 +3,7 @@
  * Method: random lines for `blanket run`, parsed with the checks and by oclif alone.
  */
 import { parse } from "@oclif/core/parser";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { Run } from "../../src/cli/commands/run.ts";
@@ -23,7 +23,7 @@ const outcome = (parsing) => parsing.catch(() => "refused");
 
 test("a line without a mistake means what it does to oclif", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(piece, { maxLength: 4 }), command, async (pieces, rest) => {
+    fc.property(fc.array(piece, { maxLength: 4 }), command, async (pieces, rest) => {
       const argv = [...pieces.flat(), "--", "make", ...rest];
       const plain = parse(argv, Run).then(({ args, flags }) => ({ id: "run", ...args, ...flags }));
       expect(await outcome(parseLine(["run", ...argv]))).toEqual(await outcome(plain));
@@ -33,7 +33,7 @@ test("a line without a mistake means what it does to oclif", async () => {
 
 test("`--` is never a flag's value, wherever it stands", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(piece, { maxLength: 2 }), flag, async (pieces, name) => {
+    fc.property(fc.array(piece, { maxLength: 2 }), flag, async (pieces, name) => {
       const parsing = parseLine(["run", ...pieces.flat(), name, "--", "make"]);
       await expect(parsing).rejects.toMatchObject({ code: "COMMAND_INVALID" });
     }),

@@ -3,7 +3,7 @@
  * told.
  * Method: random layers; the merged value is held against a plain search through the sources.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { mergeLayers, type Layer, type Settings } from "../../src/node/config/layer.ts";
@@ -61,8 +61,8 @@ const layer: fc.Arbitrary<Layer> = settings.chain((whole) =>
 const layers = fc.record({ flag: layer, environment: layer, file: layer, default: settings });
 const order = ["flag", "environment", "file", "default"] as const;
 
-test("each setting comes from the strongest source that names it", () => {
-  fc.assert(
+test("each setting comes from the strongest source that names it", async () => {
+  await fc.assert(
     fc.property(layers, (given) => {
       const merged = mergeLayers(given);
       for (const key of Object.keys(given.default) as (keyof Settings)[]) {
@@ -74,8 +74,8 @@ test("each setting comes from the strongest source that names it", () => {
   );
 });
 
-test("directories of task types: those of the strongest source, then the default ones, none twice", () => {
-  fc.assert(
+test("directories of task types: those of the strongest source, then the default ones, none twice", async () => {
+  await fc.assert(
     fc.property(layers, (given) => {
       const { typeDirectories, sources } = mergeLayers(given);
       const source = order.find((each) => each === sources["typeDirectories"]) ?? "default";
@@ -87,8 +87,8 @@ test("directories of task types: those of the strongest source, then the default
   );
 });
 
-test("merging what was merged changes nothing", () => {
-  fc.assert(
+test("merging what was merged changes nothing", async () => {
+  await fc.assert(
     fc.property(layers, (given) => {
       const { sources: _sources, ...merged } = mergeLayers(given);
       const { sources: _again, ...again } = mergeLayers({ ...given, flag: merged });

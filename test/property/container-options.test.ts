@@ -12,7 +12,7 @@ const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
 const joined = (...pieces: string[]) =>
   array(oneof(constantFrom(...pieces), string({ maxLength: 1 }))).map((all) => all.join(""));
 
-it("accepts only values that stay text", () => {
+it("accepts only values that stay text", async () => {
   const text = joined("/a", "/..", "b", ":", ",", "-", "ro", "\n", '"');
   const check = (key: string, value: string): void => {
     try {
@@ -23,10 +23,10 @@ it("accepts only values that stay text", () => {
       if (!(error instanceof Refusal)) throw error;
     }
   };
-  assert(property(constantFrom("image", "user", "network", "mounts"), text, check), runs);
+  await assert(property(constantFrom("image", "user", "network", "mounts"), text, check), runs);
 });
 
-it("makes whole numbers of any report", () => {
+it("makes whole numbers of any report", async () => {
   const keys = ["exit", "memory.peak", "memory.stat file", "cpu.stat usage_usec"];
   const text = joined(...keys.map((key) => `\n${key} `), "7", "99999999999", "-1", "1e9");
   const check = (rest: string): void => {
@@ -38,5 +38,5 @@ it("makes whole numbers of any report", () => {
       expect(Number.isSafeInteger(figure) && figure >= 0).toBe(true);
     }
   };
-  assert(property(text, check), runs);
+  await assert(property(text, check), runs);
 });

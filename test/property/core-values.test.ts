@@ -2,7 +2,7 @@
  * Goal: ids, canonical bytes, times, suggestions and sorted lists hold for any input.
  * Method: fast-check against the platform's own calendar, JSON and sort.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { canonicalBytes, type Canonical } from "../../src/core/canonical.ts";
@@ -27,8 +27,8 @@ const canonicalArbitrary = fc.letrec<{ value: Canonical }>((tie) => ({
 })).value;
 
 describe("canonical bytes", () => {
-  it("are equal exactly for equal values", () => {
-    fc.assert(
+  it("are equal exactly for equal values", async () => {
+    await fc.assert(
       fc.property(canonicalArbitrary, canonicalArbitrary, (a, b) => {
         const isSame = JSON.stringify(sorted(a)) === JSON.stringify(sorted(b));
         expect(text(a) === text(b)).toBe(isSame);
@@ -61,8 +61,8 @@ function sorted(value: Canonical): unknown {
 }
 
 describe("task ids", () => {
-  it("are version 8 UUIDs, and equal exactly for equal sources", () => {
-    fc.assert(
+  it("are version 8 UUIDs, and equal exactly for equal sources", async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.nat(), fc.nat(), fc.nat(), (origin, boot, a, b) => {
         const idOf = (seq: number) =>
           taskIdOf(hash, { kind: "origin", origin: origin as NodeId, boot, seq });
@@ -89,9 +89,9 @@ describe("task ids", () => {
 });
 
 describe("RFC 3339 times", () => {
-  it("are those of the platform's calendar", () => {
+  it("are those of the platform's calendar", async () => {
     const milliseconds = fc.integer({ min: -2_208_988_800_000, max: 253_402_300_799_999 });
-    fc.assert(
+    await fc.assert(
       fc.property(milliseconds, (time) => {
         expect(rfc3339(time)).toBe(new Date(time).toISOString());
       }),
@@ -117,8 +117,8 @@ describe("suggestions", () => {
 });
 
 describe("sorted lists", () => {
-  it("hold what was put in and not taken out, in order", () => {
-    fc.assert(
+  it("hold what was put in and not taken out, in order", async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.integer()), fc.uniqueArray(fc.integer()), (items, more) => {
         const list = createSortedList<number>((a, b) => a - b);
         for (const item of items) list.insert(item);

@@ -1,5 +1,5 @@
 /** Goal: a wrapper gives back exactly its job, and never hides text that was added to it. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { unwrapJob, wrapJob } from "../../src/core/schedule/cron-wrapper.ts";
@@ -23,13 +23,13 @@ const jobs = fc.record({
   startsAtHome: fc.boolean(),
 });
 
-test("unwrapping is the strict inverse of wrapping", () => {
+test("unwrapping is the strict inverse of wrapping", async () => {
   const added = fc.constantFrom(" && b", "\nb", " >log", "'b'", "\n");
   const property = fc.property(jobs, added, (job, more) => {
     expect(unwrapJob(wrapJob(job))).toEqual(job);
     expect(unwrapJob(wrapJob(job) + more)).toBeUndefined();
   });
-  fc.assert(property, { seed, numRuns });
+  await fc.assert(property, { seed, numRuns });
 });
 
 test("the wrapper of the releases is read", () => {

@@ -2,7 +2,7 @@
  * Goal: `--each` reads back exactly the tables that Blanket writes, and a spreadsheet runs nothing.
  * Method: random cells and colliding column names, through the writer and the reader.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { csvLine, defused, withColumns } from "../../src/core/group/csv.ts";
@@ -11,9 +11,9 @@ import { readItemFile } from "../../src/core/group/item-file.ts";
 const cell = fc.string({ unit: fc.constantFrom(...'a=",;\t\r\n\\ é'.split(""), "🦦") });
 const names = fc.subarray(["index", "state", "row_state", "result_a", "a", "BLANKET_X"]);
 
-test("each row and each column comes back", () => {
+test("each row and each column comes back", async () => {
   const rows = fc.array(fc.array(cell, { minLength: 14, maxLength: 14 }), { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(names, names, rows, (columns, results, cells) => {
       const withRow = withColumns(["index", "state"], columns, "row_");
       const header = withColumns(withRow, results, "result_");

@@ -4,7 +4,6 @@ import { Readable } from "node:stream";
 import {
   array,
   assert,
-  asyncProperty,
   constantFrom,
   dictionary,
   integer,
@@ -39,7 +38,7 @@ const contents = dictionary(path, constantFrom("", "x", "y", "longer"), { maxKey
 describe("a manifest", () => {
   it("gives back its files, unless one is inside another", async () => {
     await assert(
-      asyncProperty(contents, async (given) => {
+      property(contents, async (given) => {
         const { files, text } = versionOf(given);
         if (files.some((a) => files.some((b) => b.path.startsWith(`${a.path}/`)))) {
           await expect(parse(text)).rejects.toMatchObject(invalid);
@@ -61,7 +60,7 @@ describe("a manifest", () => {
   it("is refused or has only safe paths, whatever byte is changed", async () => {
     const { text } = versionOf({ "a/b": "x", "a/c/": "", "d.sh": "y" });
     await assert(
-      asyncProperty(nat(text.length - 1), nat(255), async (at, byte) => {
+      property(nat(text.length - 1), nat(255), async (at, byte) => {
         const result = await parse(text.with(at, byte)).catch((error: unknown) => error);
         if (result instanceof Error) expect(result).toMatchObject(invalid);
         else
@@ -112,7 +111,7 @@ describe("a stream of files", () => {
   it("gives back its files however it is split, and is refused if it is cut", async () => {
     const files = array(uint8Array({ minLength: 1, maxLength: 200 }), { maxLength: 5 });
     await assert(
-      asyncProperty(files, integer({ min: 1, max: 300 }), async (given, size) => {
+      property(files, integer({ min: 1, max: 300 }), async (given, size) => {
         const frames = given.map((bytes) => {
           return { sha256: "b".repeat(64), offset: 7, length: bytes.length, chunks: [bytes] };
         });
@@ -131,9 +130,9 @@ describe("a stream of files", () => {
   });
 });
 
-it("a use of a data set is refused, or stays inside the task's directory and is written as read", () => {
+it("a use of a data set is refused, or stays inside the task's directory and is written as read", async () => {
   const piece = constantFrom("cats", "@", "3", "0", ":", "/", ".", "..", "-", " ", "é");
-  assert(
+  await assert(
     property(array(piece, { maxLength: 7 }), (pieces) => {
       let use;
       try {

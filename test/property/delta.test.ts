@@ -54,8 +54,8 @@ function told(
 }
 
 describe("a delta between two records", () => {
-  it("makes of the first what joining the second makes of it", () => {
-    assert(
+  it("makes of the first what joining the second makes of it", async () => {
+    await assert(
       property(anyThree, ([before, after]) => {
         expect(told(before, before, after)).toEqual(join(before, after));
       }),
@@ -63,8 +63,8 @@ describe("a delta between two records", () => {
     );
   });
 
-  it("does the same to whoever knows more, unless it names a content that is not there", () => {
-    assert(
+  it("does the same to whoever knows more, unless it names a content that is not there", async () => {
+    await assert(
       property(anyThree, ([before, after, other]) => {
         const known = join(before, other);
         const record = told(known, before, after);
@@ -76,8 +76,8 @@ describe("a delta between two records", () => {
     );
   });
 
-  it("is nothing where they say the same, and the whole record where there was none", () => {
-    assert(
+  it("is nothing where they say the same, and the whole record where there was none", async () => {
+    await assert(
       property(anyRecord, (record) => {
         expect(deltaBetween(record, structuredClone(record))).toBeUndefined();
         expect(deltaBetween(undefined, record)).toEqual({ kind: "task", record });

@@ -3,7 +3,7 @@
  * accepted edit, no edit is made twice, and an edit changes what it names and nothing else.
  * Method: random commands against a model that only counts edits; random edits of random specs.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { apply, type Command } from "../../src/core/register/commands.ts";
@@ -30,8 +30,8 @@ function editOf([op, revision, paused]: [string, number, boolean]): Command {
 }
 
 describe("a register", () => {
-  it("holds what the last accepted edit said, and is claimed for nothing else", () => {
-    fc.assert(
+  it("holds what the last accepted edit said, and is claimed for nothing else", async () => {
+    await fc.assert(
       fc.property(fc.array(anyCommand, { maxLength: 30 }), (commands) => {
         let value: Value = fresh;
         const edits: string[] = [fresh.specHash];
@@ -47,8 +47,8 @@ describe("a register", () => {
     );
   });
 
-  it("knows an edit that was made, and does not make it again", () => {
-    fc.assert(
+  it("knows an edit that was made, and does not make it again", async () => {
+    await fc.assert(
       fc.property(fc.array(anyCommand, { maxLength: 7 }), fc.uuid(), (commands, op) => {
         const edit = editOf([op, 0, false]);
         let value = apply(fresh, edit) ?? fresh;
@@ -79,8 +79,8 @@ const anyEdit: fc.Arbitrary<TaskEdit> = fc.record(
 );
 
 describe("an edit of a spec", () => {
-  it("changes what it names and nothing else, and changes nothing when it is made again", () => {
-    fc.assert(
+  it("changes what it names and nothing else, and changes nothing when it is made again", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(name, fc.string()), files, anyEdit, (environment, before, edit) => {
         const old = { ...spec, environment, files: before, notBefore: 3 };
         const edited = editSpec(old, edit);

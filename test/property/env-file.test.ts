@@ -2,7 +2,7 @@
  * Goal: a dotenv file gives the values that were written, or an error with the line.
  * Method: random variables in every accepted spelling, and lines that have no single meaning.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { parseEnvFile } from "../../src/cli/flags/env-file.ts";
@@ -32,10 +32,10 @@ function withTab(escape: string): string {
   return escape === "\\t" ? "\t" : escape;
 }
 
-test("every spelling gives the value back", () => {
+test("every spelling gives the value back", async () => {
   const ending = fc.constantFrom("\n", "\r\n", "\r");
   const saved = fc.constantFrom(["", "utf8"], ["\uFEFF", "utf8"], ["\uFEFF", "utf16le"]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(entry), ending, saved, (entries, end, [mark, encoding]) => {
       const lines = entries.map((e) => e.before + e.name + e.equals + e.spelled[1] + e.after);
       expect(parse(mark + lines.join("\n").replaceAll("\n", end), encoding)).toEqual(
@@ -45,8 +45,8 @@ test("every spelling gives the value back", () => {
   );
 });
 
-test("any text is read, or refused with a line", () => {
-  fc.assert(
+test("any text is read, or refused with a line", async () => {
+  await fc.assert(
     fc.property(text, (value) => {
       try {
         parse(`A=${value}`);

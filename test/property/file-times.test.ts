@@ -4,16 +4,7 @@
  */
 import { gzipSync } from "node:zlib";
 
-import {
-  array,
-  assert,
-  asyncProperty,
-  constantFrom,
-  integer,
-  nat,
-  property,
-  tuple,
-} from "fast-check";
+import { array, assert, constantFrom, integer, nat, property, tuple } from "fast-check";
 import { expect, it } from "vitest";
 
 import { formatTimeList, parseTimeList } from "../../src/archive/time-list.ts";
@@ -27,7 +18,7 @@ it("a list of times reads back, whatever its names", async () => {
     tuple(joined("a", " ", "\n", "/", "1.", "é", "\0e9"), integer({ min: 0, max: 4e12 })),
   );
   await assert(
-    asyncProperty(records, async (given) => {
+    property(records, async (given) => {
       const times = new Map(given);
       expect(await parseTimeList(formatTimeList(times))).toEqual(times);
     }),
@@ -45,7 +36,7 @@ it("a list of times takes what GNU find writes", async () => {
 
 it("any other text is a list of times, or is refused", async () => {
   await assert(
-    asyncProperty(joined("1", ".", "-", " ", "\0", "a", "e9"), async (text) => {
+    property(joined("1", ".", "-", " ", "\0", "a", "e9"), async (text) => {
       const count = await parseTimeList(gzipSync(text)).then(
         ({ size }) => size,
         ({ code }) => code,
@@ -56,8 +47,8 @@ it("any other text is a list of times, or is refused", async () => {
   );
 });
 
-it("backdated times keep their order, and move no further than they must", () => {
-  assert(
+it("backdated times keep their order, and move no further than they must", async () => {
+  await assert(
     property(array(nat(60)), nat(60), (given, latest) => {
       const moved = backdated(given, latest);
       const times = [...new Set(given)].toSorted((a, b) => b - a);
@@ -68,8 +59,8 @@ it("backdated times keep their order, and move no further than they must", () =>
   );
 });
 
-it("a piece without its zeros writes the same bytes, and no empty block", () => {
-  assert(
+it("a piece without its zeros writes the same bytes, and no empty block", async () => {
+  await assert(
     property(nat(9_000), nat(20_000), array(nat(20_000), { maxLength: 4 }), (offset, size, set) => {
       const bytes = Buffer.alloc(size);
       for (const at of set) bytes[at] = 1;

@@ -41,8 +41,8 @@ function listedPairs(pairs: readonly (readonly [number, number])[]): readonly st
 }
 
 describe("collected numbers", () => {
-  it("are those that were added", () => {
-    assert(
+  it("are those that were added", async () => {
+    await assert(
       property(members, (pairs) => {
         expect(listed(goneOf(pairs))).toEqual(listedPairs(pairs));
       }),
@@ -50,8 +50,8 @@ describe("collected numbers", () => {
     );
   });
 
-  it("are the same data in whatever order they came, as few intervals as can be", () => {
-    assert(
+  it("are the same data in whatever order they came, as few intervals as can be", async () => {
+    await assert(
       property(members, (pairs) => {
         const gone = goneOf(pairs);
         expect(goneOf(pairs.toReversed())).toEqual(gone);

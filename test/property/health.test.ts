@@ -3,7 +3,7 @@
  * a type that fails equally often everywhere almost never causes a fence.
  * Method: fast-check, and a seeded stream of results. BLANKET_RUNS says how many cases are tried.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { readSlots } from "../../src/config/read-setting.ts";
@@ -18,12 +18,12 @@ const runs = {
   seed: Number(process.env["BLANKET_SEED"] ?? 7),
 };
 
-it("reads a range of slots, or refuses it with the key and an example", () => {
+it("reads a range of slots, or refuses it with the key and an example", async () => {
   const end = fc.oneof(
     fc.integer({ min: -2, max: 9 }),
     fc.constantFrom(1_024, 1_025, 1.5, "", "x"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(end, end, (min, max) => {
       const read = () => readSlots(`auto:${min}-${max}`, "--slots");
       const areWhole = Number.isInteger(min) && Number.isInteger(max);
@@ -35,14 +35,14 @@ it("reads a range of slots, or refuses it with the key and an example", () => {
   );
 });
 
-it("keeps the slots in their range, and settles under a steady load", () => {
+it("keeps the slots in their range, and settles under a steady load", async () => {
   const load = fc.record({
     cpus: fc.constant(8),
     otherCpus: fc.double({ min: 0, max: 8, noNaN: true }),
     availableBytes: fc.nat(100),
     totalBytes: fc.constant(100),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(4), fc.nat(30), fc.array(load), load, (min, more, loads, steady) => {
       let state = startSlotController(min, min + more);
       const seen = [...loads, ...Array(20).fill(steady)].map((each) => {

@@ -2,7 +2,7 @@
  * Goal: a hook reads exactly the value that was sent, or says why it does not.
  * Method: random values under random keys, as JSON and as forms, and payloads that lack them.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { readPayload } from "../../src/core/hook/payload.ts";
@@ -29,8 +29,8 @@ const encodings = [
   (payload: string) => `${part("payload", payload)}--a.b--\r\n`,
 ];
 
-test("a value arrives as it was written, and matches only itself", () => {
-  fc.assert(
+test("a value arrives as it was written, and matches only itself", async () => {
+  await fc.assert(
     fc.property(path, scalar, fc.constantFrom(...encodings), (keys, [source, value], encode) => {
       const payload = keys.reduceRight(
         (inner, key) => (key === 1 ? `[null, ${inner}]` : `{${JSON.stringify(key)}: ${inner}}`),

@@ -15,8 +15,8 @@ const anyIds = oneof(
   array(oneof(uuid, other), { maxLength: 80, size: "max" }),
 );
 
-it("behaves like a set of ids", () => {
-  assert(
+it("behaves like a set of ids", async () => {
+  await assert(
     property(anyIds, nat(36), (toggled, digits) => {
       const table = createIdTable();
       const model = new Set<TaskId>();

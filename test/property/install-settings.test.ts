@@ -22,7 +22,7 @@ const lines = [
 ];
 const documentOf = (text: string) => parseToml(Buffer.from(text)).document;
 
-it("sets the keys, and keeps comments and other keys", () => {
+it("sets the keys, and keeps comments and other keys", async () => {
   const settings = record(
     { name: string(), tags: array(string()), slots: constantFrom(0, "auto") },
     { requiredKeys: [] },
@@ -32,7 +32,7 @@ it("sets the keys, and keeps comments and other keys", () => {
     start: constantFrom("", "\uFEFF"),
     end: constantFrom("\n", "\r\n"),
   });
-  assert(
+  await assert(
     property(file, settings, ({ top, start, end }, given) => {
       const text =
         start + [...top, "[allocations.a]", "slots = 1", "# end"].join("\n").replaceAll("\n", end);

@@ -6,7 +6,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { shellLine } from "../../src/cli/flags/task-flags.ts";
@@ -62,10 +62,10 @@ const scriptCase = text.map((item) => ({
   expected: [item, `<${item}>`],
 }));
 
-test("bash reads {} as the item in one word", () => {
+test("bash reads {} as the item in one word", async () => {
   needs("bash");
   const seed = Number(process.env["BLANKET_SEED"] ?? 1);
-  const cases = fc.sample(fc.oneof(lineCase, lineCase, wordsCase, scriptCase), {
+  const cases = await fc.sample(fc.oneof(lineCase, lineCase, wordsCase, scriptCase), {
     seed,
     numRuns: 300,
   });
@@ -81,11 +81,11 @@ test("bash reads {} as the item in one word", () => {
   ).toEqual(cases);
 });
 
-test.each(["bash", "sh"])("%s reads the forms of GNU parallel as parallel does", (shell) => {
+test.each(["bash", "sh"])("%s reads the forms of GNU parallel as parallel does", async (shell) => {
   needs(shell);
   const part = fc.oneof(text, fc.constantFrom(".", "/", "-r", ".gz", "[a]"));
   const paths = fc.array(part, { maxLength: 5 }).map((parts) => parts.join(""));
-  const items = ["a.d/b", "a/b.tar.gz", ...fc.sample(paths, { seed: 1, numRuns: 12 })];
+  const items = ["a.d/b", "a/b.tar.gz", ...(await fc.sample(paths, { seed: 1, numRuns: 12 }))];
   const all = "{.}|{/}|{/.}|{#}";
   const line = `${print} {.} {/} {/.} {#} "${all}" '${all}' "$(printf %s {.} {/} {/.})" "$(:)${all}"`;
   const run = (command: string, item: string) =>
@@ -116,7 +116,7 @@ test("a number may be used in arithmetic", () => {
   expect(shellLineWithItem(["echo $(({} * 2))"], true)).toBe("echo $((${BLANKET_ITEM} * 2))");
 });
 
-test("bash reads a column as one word, in the command and in its dry run", () => {
+test("bash reads a column as one word, in the command and in its dry run", async () => {
   needs("bash");
   const column = fc.constantFrom("{2}", "{Dst}", "{{.Dst}}", "{{ .Dst }}");
   const around = fc.constantFrom(
@@ -129,7 +129,7 @@ test("bash reads a column as one word, in the command and in its dry run", () =>
   );
   const shape = fc.constantFrom("line", "script", "words");
   const seed = Number(process.env["BLANKET_SEED"] ?? 1);
-  const cases = fc.sample(fc.tuple(text, column, around, shape), { seed, numRuns: 200 });
+  const cases = await fc.sample(fc.tuple(text, column, around, shape), { seed, numRuns: 200 });
   const script = cases.flatMap(([Dst, form, [written], kind]) => {
     const word = written.replace("%", form);
     const command = {
@@ -168,7 +168,7 @@ function printed(line: string): string {
   return execFileSync("bash", ["-c", line], { env, encoding: "utf8" });
 }
 
-test("a node accepts every line that the CLI makes", () => {
+test("a node accepts every line that the CLI makes", async () => {
   const part = fc.constantFrom(...`{}|{1}|{id}|{ID}|{{.name}}|{x}|%|a|\\|'|"| |$`.split("|"));
   const plain = fc.constantFrom(
     ..."awk jq sh -c python3 f .format curl -w find -exec ;".split(" "),
@@ -176,7 +176,7 @@ test("a node accepts every line that the CLI makes", () => {
   const word = fc.array(part, { maxLength: 4 }).map((parts) => parts.join(""));
   const seed = Number(process.env["BLANKET_SEED"] ?? 1);
   const commands = fc.array(fc.oneof(plain, word), { minLength: 1, maxLength: 6 });
-  for (const command of fc.sample(commands, { seed, numRuns: 3_000 })) {
+  for (const command of await fc.sample(commands, { seed, numRuns: 3_000 })) {
     const line = orUndefined(() => lineOf(command)) ?? "";
     expect([command, unfilledPlaceholder(line, header.columns)]).toEqual([command, undefined]);
   }

@@ -30,8 +30,8 @@ function join(a: TaskRecord, b: TaskRecord): TaskRecord {
 }
 
 describe("joining records", () => {
-  it("is commutative, in what is kept and in what raises an alarm", () => {
-    assert(
+  it("is commutative, in what is kept and in what raises an alarm", async () => {
+    await assert(
       property(anyRecord, anyRecord, (a, b) => {
         const one = joinRecords(a, b);
         const other = joinRecords(b, a);
@@ -42,8 +42,8 @@ describe("joining records", () => {
     );
   });
 
-  it("is associative", () => {
-    assert(
+  it("is associative", async () => {
+    await assert(
       property(anyRecord, anyRecord, anyRecord, (a, b, c) => {
         expect(join(join(a, b), c)).toEqual(join(a, join(b, c)));
       }),
@@ -51,8 +51,8 @@ describe("joining records", () => {
     );
   });
 
-  it("is idempotent: nothing new is the same object, without an alarm", () => {
-    assert(
+  it("is idempotent: nothing new is the same object, without an alarm", async () => {
+    await assert(
       property(anyRecord, anyRecord, (a, b) => {
         expect(joinRecords(a, structuredClone(a))).toEqual({ record: a, alarms: [] });
         expect(join(a, structuredClone(a))).toBe(a);
@@ -64,9 +64,9 @@ describe("joining records", () => {
     );
   });
 
-  it("keeps the newest attempts, in whatever order and grouping it hears of them", () => {
+  it("keeps the newest attempts, in whatever order and grouping it hears of them", async () => {
     const anyAttempts = uniqueArray(integer({ min: 1, max: 200 }), { maxLength: 150, size: "max" });
-    assert(
+    await assert(
       property(anyAttempts, anyAttempts, anyAttempts, anyRecord, (...[a, b, c, record]) => {
         const [one, two, three] = [a, b, c].map((numbers) => withEnds(record, numbers)) as Three;
         const all = join(join(one, two), three);
@@ -79,8 +79,8 @@ describe("joining records", () => {
     );
   });
 
-  it("raises no alarm over parts of one truth", () => {
-    assert(
+  it("raises no alarm over parts of one truth", async () => {
+    await assert(
       property(anyShares, ([a, b, c]) => {
         expect(joinRecords(a, b).alarms).toEqual([]);
         expect(joinRecords(join(a, b), c).alarms).toEqual([]);
@@ -96,8 +96,8 @@ describe("shortened chains", () => {
   const anyCount = integer({ min: 1, max: 6 });
   const anyChain = tuple(anyHistory, anyCount).map(([epochs, kept]) => shortened(epochs, kept));
 
-  it("join as a semilattice, even if they conflict", () => {
-    assert(
+  it("join as a semilattice, even if they conflict", async () => {
+    await assert(
       property(anyRecord, tuple(anyChain, anyChain, anyChain), (record, chains) => {
         const [a, b, c] = chains.map((chain) => ({ ...record, chain })) as Three;
         const both = join(a, b);
@@ -109,8 +109,8 @@ describe("shortened chains", () => {
     );
   });
 
-  it("keep the digest, the epoch and the last takeover, and replace the whole chain", () => {
-    assert(
+  it("keep the digest, the epoch and the last takeover, and replace the whole chain", async () => {
+    await assert(
       property(anyRecord, anyHistory, anyCount, anyCount, (record, chain, first, second) => {
         const whole = { ...record, chain };
         const short = { ...record, chain: shortened(shortened(chain, first), second) };
@@ -127,9 +127,9 @@ describe("shortened chains", () => {
     );
   });
 
-  it("raise an alarm for another current epoch, and none for an earlier state", () => {
+  it("raise an alarm for another current epoch, and none for an earlier state", async () => {
     const anyCounts = tuple(anyCount, anyCount, anyCount);
-    assert(
+    await assert(
       property(anyRecord, anyHistory, anyCounts, (record, chain, [length, ours, theirs]) => {
         const later = { ...record, chain: shortened(chain, ours) };
         const earlier = { ...record, chain: shortened(chain.slice(0, length), theirs) };
@@ -147,8 +147,8 @@ describe("shortened chains", () => {
 });
 
 describe("the order that chooses between conflicting facts", () => {
-  it("is total: antisymmetric, transitive, and zero only between equals", () => {
-    assert(
+  it("is total: antisymmetric, transitive, and zero only between equals", async () => {
+    await assert(
       property(anyValue, anyValue, anyValue, (a, b, c) => {
         expect(Math.sign(compareData(a, b))).toBe(-Math.sign(compareData(b, a)) + 0);
         const [least, middle, most] = [a, b, c].toSorted(compareData);

@@ -2,14 +2,14 @@
  * Goal: a layered map behaves like a copied `Map`, and no update changes an earlier version.
  * Method: random updates, applied to both.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { changedKeys, withEntry } from "../../src/core/membership/layered-map.ts";
 
 type Version = ReadonlyMap<number, { readonly step: number }>;
 
-it("a layered map equals a copied Map in every version, and lists the changed keys", () => {
+it("a layered map equals a copied Map in every version, and lists the changed keys", async () => {
   const updates = fc.array(fc.nat(90), { minLength: 150, maxLength: 200 });
   const property = fc.property(updates, fc.nat(40), (keys, distance) => {
     const versions: [Version, Version][] = [[new Map(), new Map()]];
@@ -29,7 +29,7 @@ it("a layered map equals a copied Map in every version, and lists the changed ke
       ).toBe([...new Set(keys.slice(from, index))].toSorted((a, b) => a - b).join());
     }
   });
-  fc.assert(property, { numRuns: 5 });
+  await fc.assert(property, { numRuns: 5 });
 });
 
 function contents(map: Version): string {

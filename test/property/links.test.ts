@@ -6,7 +6,7 @@ import { mkdirSync, readlinkSync, realpathSync, rmSync, symlinkSync } from "node
 import { join, relative } from "node:path";
 import { Readable } from "node:stream";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { linksBelow, resolveLink } from "../../src/archive/inner-link.ts";
@@ -47,7 +47,7 @@ const link = (entry: object) => ({ kind: "link", ...entry });
 
 it("keeps the text and the meaning of exactly the links that the kernel keeps inside", async () => {
   const fresh = await sandbox();
-  const property = fc.asyncProperty(trees, async (links) => {
+  const property = fc.property(trees, async (links) => {
     const [source, copy] = [fresh("source"), fresh("copy")];
     mkdirSync(join(source, "a/a/a"), { recursive: true });
     for (const { name, target: text } of links) symlinkSync(text, join(source, name));
@@ -69,7 +69,7 @@ it("keeps the text and the meaning of exactly the links that the kernel keeps in
 it("leaves no link that leads outside, whichever links cannot be created", async () => {
   const fresh = await sandbox();
   const inTheWay = fc.subarray(paths);
-  const property = fc.asyncProperty(trees, inTheWay, async (links, taken) => {
+  const property = fc.property(trees, inTheWay, async (links, taken) => {
     const copy = fresh("copy");
     await unpack([...links.map(link), ...[...directories, ...taken].map(directory)], copy);
     for (const name of paths) expect(realPlace(copy, name) ?? "").not.toMatch(/^\.\./);

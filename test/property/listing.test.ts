@@ -8,7 +8,7 @@
 import {
   array,
   assert,
-  asyncProperty,
+  property,
   boolean,
   constantFrom,
   integer,
@@ -121,7 +121,7 @@ const anyPage: Arbitrary<TaskPage> = record({
 
 describe("a listing", () => {
   it("is the sorted, filtered slice of all tasks, and counts them all", async () => {
-    const property = asyncProperty(
+    const holds = property(
       array(anyLife, { maxLength: 32 }),
       array(oneof(anyFilter, oneState), { minLength: 1, maxLength: 6 }),
       anyPage,
@@ -138,11 +138,11 @@ describe("a listing", () => {
         }
       },
     );
-    await assert(property, { numRuns: 1_500 });
+    await assert(holds, { numRuns: 1_500 });
   });
 
   it("is the same page by page, each going on behind the last, also where that has gone", async () => {
-    const property = asyncProperty(
+    const holds = property(
       array(anyLife, { maxLength: 32 }),
       anyFilter,
       integer({ min: 1, max: 5 }),
@@ -164,17 +164,17 @@ describe("a listing", () => {
         expect(seen).toEqual(all);
       },
     );
-    await assert(property, { numRuns: 500 });
+    await assert(holds, { numRuns: 500 });
   });
 
   it("gives each record as it is on disk, also where memory lets go of it meanwhile", async () => {
-    const property = asyncProperty(array(anyLife, { maxLength: 10 }), async (lives) => {
+    const holds = property(array(anyLife, { maxLength: 10 }), async (lives) => {
       const world = createWorld(lives);
       world.releaseWhileReading();
       const page = { limit: 100, offset: 0, newestFirst: false };
       expect(await world.listing.page({}, page)).toEqual(world.tasks.toSorted(byAge));
     });
-    await assert(property, { numRuns: 500 });
+    await assert(holds, { numRuns: 500 });
   });
 
   it("leaves out a record that can't be believed", async () => {

@@ -2,7 +2,7 @@
  * Goal: the byte stream returns a log exactly, resumes from any of its positions, and can start at
  * the last lines. Method: random logs in memory, compared with their own bytes.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { formatLogOrder } from "../../src/core/log/order.ts";
@@ -47,7 +47,7 @@ const textOf = (events) =>
 const tail = (files, lines) => tailPosition(files, { id, streams: ["stdout"], lines });
 
 it("returns the log exactly, and the rest of it from any event's position", async () => {
-  const property = fc.asyncProperty(logs, async (log) => {
+  const property = fc.property(logs, async (log) => {
     const events = await read(filesWith(log), { stdout: 0, stderr: 0 });
     expect(textOf(events)).toBe(log.toString("latin1"));
     for (const [index, { position }] of events.slice(0, -1).entries()) {
@@ -58,7 +58,7 @@ it("returns the log exactly, and the rest of it from any event's position", asyn
 });
 
 it("starts at the last lines as `tail -n` does", async () => {
-  const property = fc.asyncProperty(logs, fc.nat(6), async (log, count) => {
+  const property = fc.property(logs, fc.nat(6), async (log, count) => {
     const lines = log.toString("latin1").match(/[^\n]*\n|[^\n]+/g) ?? [];
     const expected = count === 0 ? "" : lines.slice(-count).join("");
     const files = filesWith(log);
@@ -78,7 +78,7 @@ it("reports a cut with its size, also within the last lines", async () => {
 it("pages backwards through both streams, and past a cut, without a gap or a repeat", async () => {
   const turns = fc.array(fc.tuple(fc.string(), fc.string()), { maxLength: 6 });
   const sizes = fc.integer({ min: 1, max: 30 });
-  const property = fc.asyncProperty(turns, sizes, fc.nat(20), async (writes, sizeBytes, cutAt) => {
+  const property = fc.property(turns, sizes, fc.nat(20), async (writes, sizeBytes, cutAt) => {
     const written = { stdout: "", stderr: "" };
     const order = writes.map(([out, err]) => ({
       stdout: (written.stdout += out).length,

@@ -5,7 +5,7 @@
  * bound are frequent; what is read in one go is the model, and is itself held against a plain
  * decoding.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import type { TaskId } from "../../src/core/ids.ts";
@@ -66,7 +66,7 @@ function filesWith(...parts: readonly Uint8Array[]): MemoryFiles {
 
 it("reads every byte once: lines joined are the decoded log", async () => {
   await fc.assert(
-    fc.asyncProperty(pieces, async (parts) => {
+    fc.property(pieces, async (parts) => {
       const log = Buffer.concat(parts);
       const lines = await collect(filesWith(log), 0);
       let start = 0;
@@ -87,7 +87,7 @@ it("reads every byte once: lines joined are the decoded log", async () => {
 
 it("goes on at any delivered position as if it had never stopped", async () => {
   await fc.assert(
-    fc.asyncProperty(pieces, fc.nat(), async (parts, at) => {
+    fc.property(pieces, fc.nat(), async (parts, at) => {
       const files = filesWith(...parts);
       const lines = await collect(files, 0);
       const seen = lines.length === 0 ? 0 : at % lines.length;
@@ -100,7 +100,7 @@ it("goes on at any delivered position as if it had never stopped", async () => {
 
 it("sees the same lines whatever the pieces in which the log grows", async () => {
   await fc.assert(
-    fc.asyncProperty(pieces, async (parts) => {
+    fc.property(pieces, async (parts) => {
       const clock = createManualClock();
       const files = createMemoryFiles({ clock });
       let isEnded = false;

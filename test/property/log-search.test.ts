@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { limits } from "../../src/core/limits.ts";
@@ -16,9 +16,9 @@ function chunksOf(bytes: Buffer, size: number) {
   return Readable.from(Array.from({ length }, (_, n) => bytes.subarray(n * size, (n + 1) * size)));
 }
 
-test("a search finds the lines of the whole text, however log and findings are split", () =>
-  fc.assert(
-    fc.asyncProperty(
+test("a search finds the lines of the whole text, however log and findings are split", async () =>
+  await fc.assert(
+    fc.property(
       fc.array(piece, { maxLength: 30, size: "max" }),
       fc.string({ unit: fc.constantFrom(...words), minLength: 1, maxLength: 2 }),
       fc.constantFrom(3, 17, 1_000, 65_536),

@@ -2,7 +2,7 @@
  * Goal: the parser of `nvidia-smi` keeps every row, and nothing else in an answer harms it.
  * Method: random machines, printed by the stand-in; and rows of random values.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { parseCards, parseProcesses } from "../../src/core/gpu/smi.ts";
@@ -21,8 +21,8 @@ const card = fc.record({
 });
 const lineEnd = fc.constantFrom("\n", "\r\n", "\nWARNING: a message, with 2, commas\n\n");
 
-test("reads cards and processes between other lines", () => {
-  fc.assert(
+test("reads cards and processes between other lines", async () => {
+  await fc.assert(
     fc.property(fc.array(card), lineEnd, (cards, end) => {
       const answers = smiAnswers(cards);
       expect(parseCards(answers.cards.replaceAll("\n", end))).toMatchObject(
@@ -41,9 +41,9 @@ test("reads cards and processes between other lines", () => {
   );
 });
 
-test("gives only whole numbers and printable names", () => {
+test("gives only whole numbers and printable names", async () => {
   const value = fc.oneof(fc.string({ unit: "binary-ascii" }), fc.double().map(String));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value), (values) => {
       const [{ model = "", load = 0, memoryBytes = 0 }] = parseCards(`0, GPU-a, ${values.join()}`);
       expect(model).not.toMatch(/\p{C}/u);

@@ -14,10 +14,10 @@ import { parseResult } from "../../src/core/output/result.ts";
 const joined = (minLength: number, ...pieces: string[]) =>
   array(constantFrom(...pieces), { minLength, maxLength: 6 }).map((all) => all.join(""));
 
-it("a result has the last value of each name, with any line ends and blank lines", () => {
+it("a result has the last value of each name, with any line ends and blank lines", async () => {
   const name = constantFrom("A", "b_1", "constructor");
   const pairs = array(tuple(name, joined(0, "=", " ", "é", "'", "#", "x")));
-  assert(
+  await assert(
     property(pairs, constantFrom("\n", "\r\n", "\n \n"), (all, end) => {
       const text = all.map((pair) => pair.join("=")).join(end);
       expect(parseResult(text)).toStrictEqual({ kind: "result", result: Object.fromEntries(all) });
@@ -25,9 +25,9 @@ it("a result has the last value of each name, with any line ends and blank lines
   );
 });
 
-it("a malformed line is named by its number", () => {
+it("a malformed line is named by its number", async () => {
   const bad = constantFrom("word", "=x", "1A=x", "A B=x", "__proto__=x", "A=\0");
-  assert(
+  await assert(
     property(nat(20), bad, string(), (before, line, rest) => {
       const reading = parseResult(`${"A=1\n".repeat(before)}${line}\n${rest}`);
       expect(reading).toMatchObject({ reason: expect.stringContaining(`line ${before + 1} `) });
@@ -35,9 +35,9 @@ it("a malformed line is named by its number", () => {
   );
 });
 
-it("a glob matches the names that Node's does", () => {
+it("a glob matches the names that Node's does", async () => {
   const glob = joined(1, "a", "b", ".c", "*", "?", "[ab]", "[!a]", "[a-c]");
-  assert(
+  await assert(
     property(glob, joined(1, "a", "b", "c", ".c"), (pattern, name) => {
       expect(nameMatcher(pattern)(name)).toBe(matchesGlob(name, pattern));
     }),

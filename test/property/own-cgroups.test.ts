@@ -40,8 +40,8 @@ it("finds nothing if the cgroup is outside of the mount or the namespace", () =>
   expect(parseOwnCgroups("0::/../b\n", mount("/", "/c", "cgroup2"))).toEqual({});
 });
 
-it("finds the cgroup below whichever part of the tree is mounted", () => {
-  assert(
+it("finds the cgroup below whichever part of the tree is mounted", async () => {
+  await assert(
     property(names, names, names, (root, below, place) => {
       const point = `/c${pathOf(place)}`;
       const own = `0::${pathOf([...root, ...below]) || "/"}\n`;
@@ -52,8 +52,8 @@ it("finds the cgroup below whichever part of the tree is mounted", () => {
   );
 });
 
-it("finds nothing in other text", () => {
-  assert(
+it("finds nothing in other text", async () => {
+  await assert(
     property(string(), string(), (own, mounts) => {
       expect(parseOwnCgroups(own, mounts)).toEqual({});
     }),

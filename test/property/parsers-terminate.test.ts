@@ -6,7 +6,7 @@
 
 import { runInNewContext } from "node:vm";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { psFlags } from "../../src/cli/flags/flag-table.ts";
@@ -109,32 +109,38 @@ const parsers: Record<string, [fragments: string[], parse: (text: string) => unk
 };
 
 describe("on any input", () => {
-  it.each(Object.entries(parsers))("the parser of %s terminates", (_name, [fragments, parse]) => {
-    const fragment = fc.oneof(
-      { arbitrary: fc.constantFrom(...fragments), weight: 9 },
-      fc.string({ unit: "binary", maxLength: 2 }),
-    );
-    const texts = [
-      ...fc.sample(fc.string({ unit: fragment, maxLength: 30, size: "max" }), { seed, numRuns }),
-      ...fragments.map((each) => `${fragments[0]}${each.repeat(16_384 / each.length)}!`),
-    ];
-    let current = "";
-    let finished = 0;
-    const parseAll = () => {
-      for (current of texts) {
-        try {
-          parse(current);
-        } catch (error) {
-          if (!(error instanceof BlanketError)) throw error;
+  it.each(Object.entries(parsers))(
+    "the parser of %s terminates",
+    async (_name, [fragments, parse]) => {
+      const fragment = fc.oneof(
+        { arbitrary: fc.constantFrom(...fragments), weight: 9 },
+        fc.string({ unit: "binary", maxLength: 2 }),
+      );
+      const texts = [
+        ...(await fc.sample(fc.string({ unit: fragment, maxLength: 30, size: "max" }), {
+          seed,
+          numRuns,
+        })),
+        ...fragments.map((each) => `${fragments[0]}${each.repeat(16_384 / each.length)}!`),
+      ];
+      let current = "";
+      let finished = 0;
+      const parseAll = () => {
+        for (current of texts) {
+          try {
+            parse(current);
+          } catch (error) {
+            if (!(error instanceof BlanketError)) throw error;
+          }
+          finished += 1;
         }
-        finished += 1;
+      };
+      try {
+        runInNewContext("parseAll()", { parseAll }, { timeout: 20_000 + numRuns });
+      } catch (cause) {
+        throw new Error(`seed ${seed}, input ${JSON.stringify(current.slice(0, 200))}`, { cause });
       }
-    };
-    try {
-      runInNewContext("parseAll()", { parseAll }, { timeout: 20_000 + numRuns });
-    } catch (cause) {
-      throw new Error(`seed ${seed}, input ${JSON.stringify(current.slice(0, 200))}`, { cause });
-    }
-    expect(finished).toBe(texts.length);
-  });
+      expect(finished).toBe(texts.length);
+    },
+  );
 });

@@ -5,7 +5,7 @@
  * Method: frames made from the schema of frames, with odd values in any place; as bytes that are
  * flipped or cut, and as messages of a member that the test plays, to whole engines.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import type { JsonSchema } from "../../src/contract/openapi/json-schema.ts";
@@ -26,11 +26,11 @@ const schema = JSON.parse(JSON.stringify(peerMessage), (_key, value: unknown) =>
 const anyFrame = valueLike(schema);
 
 describe("bytes of a frame", () => {
-  it("are a message that can be sent again, or are refused", () => {
+  it("are a message that can be sent again, or are refused", async () => {
     const damage = fc.record({ at: fc.nat(), flip: fc.nat(255), cut: fc.nat(8) });
     const unharmed = fc.constant({ at: 0, flip: 0, cut: 0 });
     let messages = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyFrame, fc.oneof(damage, unharmed), (frame, { at, flip, cut }) => {
         const whole = pack(frame);
         const bytes = whole.slice(0, whole.length - cut);
@@ -46,13 +46,13 @@ describe("bytes of a frame", () => {
   });
 });
 
-it("a gossip envelope keeps its content, and is refused if it is cut short", () => {
+it("a gossip envelope keeps its content, and is refused if it is cut short", async () => {
   const envelopes = fc.record({
     from: fc.string(),
     shouldForward: fc.boolean(),
     frame: fc.uint8Array().map((bytes) => Buffer.from(bytes)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(envelopes, fc.nat(), (envelope, cut) => {
       const bytes = Buffer.from(encodeEnvelope(envelope));
       expect(decodeEnvelope(bytes)).toEqual({ ...envelope });
@@ -82,7 +82,7 @@ describe("a member that says anything", () => {
     const stranger = await cluster.stranger("ada");
     const ada = cluster.machines.ada.nodeId();
     const said = new Set<string>();
-    for (const saying of fc.sample(anyFrame, { numRuns: 10 * runs, seed })) {
+    for (const saying of await fc.sample(anyFrame, { numRuns: 10 * runs, seed })) {
       const decoded = decodeFrame(pack(saying));
       if (decoded.kind !== "message") continue;
       if (stranger.send(ada, decoded.value)) said.add(kindOf(decoded.value));

@@ -39,7 +39,7 @@ const { value } = fc.letrec((tie) => ({
 }));
 const chunkSizes = fc.integer({ min: 1, max: 500 });
 
-it("decodes messages however they are split", () => {
+it("decodes messages however they are split", async () => {
   const messages = fc.array(
     value.map((each) => [2, "method", each]),
     { maxLength: 4 },
@@ -48,15 +48,15 @@ it("decodes messages however they are split", () => {
     const bytes = Buffer.concat(sent.map((each) => Buffer.from(encode(each))));
     expect(decodeInChunks(bytes, size)).toEqual({ messages: sent, isBroken: false });
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-it("gives any bytes the same verdict however they are split", () => {
+it("gives any bytes the same verdict however they are split", async () => {
   const property = fc.property(fc.uint8Array({ maxLength: 60 }), chunkSizes, (rest, size) => {
     const bytes = Buffer.from([0x93, ...rest]);
     expect(decodeInChunks(bytes, size)).toEqual(decodeInChunks(bytes, 1));
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 it.for([
@@ -83,7 +83,7 @@ it("writes output once and masked, wherever the node restarts", async () => {
     }
     expect(readFileSync(path, "utf8")).toBe(maskText(text, secrets));
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 it("says when output is missing", async () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { parseTaskType } from "../../src/contract/task-type/file.ts";
@@ -19,15 +19,15 @@ const rates = fc.record({
   ),
 });
 
-test("a formatted rate parses to itself", () => {
-  fc.assert(
+test("a formatted rate parses to itself", async () => {
+  await fc.assert(
     fc.property(rates, (rate) => {
       expect(parseRate(formatRate(rate))).toEqual(rate);
     }),
   );
 });
 
-test("any text is refused, or is a rate within the bounds", () => {
+test("any text is refused, or is a rate within the bounds", async () => {
   const parts = fc.constantFrom(
     "0",
     "1",
@@ -46,7 +46,7 @@ test("any text is refused, or is a rate within the bounds", () => {
     fc.string(),
     fc.array(parts).map((all) => all.join("")),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       const { count, periodMs } = parseRate(text) ?? { count: 1, periodMs: 1_000 };
       expect(Number.isInteger(periodMs) && periodMs >= 1_000 && count >= 1).toBe(true);
@@ -84,14 +84,14 @@ function waiterOf(index: number, fields: Partial<Waiter>): Waiter {
   };
 }
 
-test("the index grants the same permits as a pass over all waiting tasks", () => {
+test("the index grants the same permits as a pass over all waiting tasks", async () => {
   const task = fc.record({
     priority: fc.nat(2),
     lane: fc.constantFrom("", "a", "b"),
     needs: fc.record({ type: fc.constantFrom("t", "u"), tags: fc.constant([]) }),
     rule: fc.record({ pool: fc.constant("p"), limit: fc.integer({ min: 1, max: 4 }) }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(task, { maxLength: 40, size: "max" }), (tasks) => {
       const waiters = createWaiters();
       for (const [index, fields] of tasks.entries()) waiters.add(waiterOf(index, fields));

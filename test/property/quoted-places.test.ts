@@ -74,12 +74,14 @@ function executed(shell: string, commands: readonly string[]): number[] {
 describe.each(posixShells)("accepted places in %s", (shell) => {
   needs(shell, "bash");
 
-  it("are words to the shell, too", () => {
-    const accepted = sample(trials, { seed, numRuns }).flatMap(({ source, value }: Trial) => {
-      const reading = source.includes(place) ? parseTemplate(source, shell) : undefined;
-      if (reading?.kind !== "template") return [];
-      return [{ source, value, command: renderTemplate(reading.template, { X: value }) }];
-    });
+  it("are words to the shell, too", async () => {
+    const accepted = (await sample(trials, { seed, numRuns })).flatMap(
+      ({ source, value }: Trial) => {
+        const reading = source.includes(place) ? parseTemplate(source, shell) : undefined;
+        if (reading?.kind !== "template") return [];
+        return [{ source, value, command: renderTemplate(reading.template, { X: value }) }];
+      },
+    );
     const bad = executed(
       shell,
       accepted.map(({ command }) => command),

@@ -27,10 +27,11 @@ const template = "printf '%s\\0' {{.A}} pre{{.B}}post {{.A}}{{.B}} \"$#\"{{.A}}\
 describe.each(posixShells)("values in %s", (shell) => {
   needs(shell);
 
-  it("arrive as they are, each in its own word", () => {
+  it("arrive as they are, each in its own word", async () => {
     const reading = parseTemplate(template, shell);
     if (reading.kind === "problems") throw new Error(reading.problems[0]?.message);
-    const values = sample(hostile, Number(process.env["BLANKET_RUNS"] ?? 2_000));
+    const numRuns = Number(process.env["BLANKET_RUNS"] ?? 2_000);
+    const values = await sample(hostile, { numRuns });
     const pairs = values.map((value, index) => [value, values.at(-index) ?? ""] as const);
     const script = pairs.map(([A, B]) => renderTemplate(reading.template, { A, B })).join("");
     const run = spawnSync(shell, ["-s"], { input: script, maxBuffer: 1 << 26 });

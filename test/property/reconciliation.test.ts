@@ -48,8 +48,8 @@ const anyId: Arbitrary<TaskId> = tuple(constantFrom(0, 3, 9), nat(0xfff)).map(([
 describe("a trie", () => {
   const anyDigest = tuple(integer(), integer()).map(([high, low]): Digest => ({ high, low }));
 
-  it("follows from what is in it, whatever was there before and in whatever order it came", () => {
-    assert(
+  it("follows from what is in it, whatever was there before and in whatever order it came", async () => {
+    await assert(
       property(array(tuple(anyId, anyDigest, boolean()), many), (changes) => {
         const trie = createDigestTrie();
         const kept = new Map<TaskId, Digest>();
@@ -121,8 +121,8 @@ function compare(here: DigestTrie, there: DigestTrie, tell: (found: Differences)
 }
 
 describe("a comparison", () => {
-  it("finds exactly the tasks of which two nodes know different things", () => {
-    assert(
+  it("finds exactly the tasks of which two nodes know different things", async () => {
+    await assert(
       property(anyTwoSets, ([here, there]) => {
         const found = { missingHere: [], missingThere: [], different: [] } as {
           [K in keyof Differences]: TaskId[];
@@ -146,8 +146,8 @@ describe("a comparison", () => {
     );
   });
 
-  it("leaves both with the join of all records, once each round's differences are exchanged", () => {
-    assert(
+  it("leaves both with the join of all records, once each round's differences are exchanged", async () => {
+    await assert(
       property(anyTwoSets, ([here, there]) => {
         const [ours, theirs] = [new Map(here), new Map(there)];
         const [trie, peer] = [trieOf(ours), trieOf(theirs)];

@@ -118,8 +118,8 @@ const damaged = { kind: "damaged", why: "its checksum does not match" };
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 2_000) };
 
 describe("a stored record", () => {
-  it.each(tables)("of the table %s comes back as it was", (table) => {
-    assert(
+  it.each(tables)("of the table %s comes back as it was", async (table) => {
+    await assert(
       property(recordOf[table], string(), (value, key) => {
         const found = recordIn(table, key, storedBytes(table, key, value));
         // Equal but for prototypes: fast-check makes some objects without one.
@@ -135,8 +135,8 @@ describe("a stored record", () => {
     expect(found.kind === "record" && found.value[4_294_967_295]).toStrictEqual([[2, 2]]);
   });
 
-  it("is not believed with any bits of one byte flipped", () => {
-    assert(
+  it("is not believed with any bits of one byte flipped", async () => {
+    await assert(
       property(stored, nat(), integer({ min: 1, max: 255 }), ({ table, key, bytes }, at, mask) => {
         const copy = Uint8Array.from(bytes);
         copy[at % copy.length] = (copy[at % copy.length] ?? 0) ^ mask;
@@ -146,8 +146,8 @@ describe("a stored record", () => {
     );
   });
 
-  it("is not believed where it was cut off", () => {
-    assert(
+  it("is not believed where it was cut off", async () => {
+    await assert(
       property(stored, nat(), ({ table, key, bytes }, length) => {
         const cut = bytes.subarray(0, length % bytes.length);
         expect(recordIn(table, key, cut)).toStrictEqual(damaged);
@@ -156,8 +156,8 @@ describe("a stored record", () => {
     );
   });
 
-  it("is not believed under another key", () => {
-    assert(
+  it("is not believed under another key", async () => {
+    await assert(
       property(stored, string(), ({ table, key, bytes }, other) => {
         const found = recordIn(table, other, bytes);
         expect(found.kind).toBe(other === key ? "record" : "damaged");
@@ -168,8 +168,8 @@ describe("a stored record", () => {
 });
 
 describe("decoding", () => {
-  it("takes any bytes without throwing", () => {
-    assert(
+  it("takes any bytes without throwing", async () => {
+    await assert(
       property(constantFrom(...tables), array(nat(255)), (table, bytes) => {
         const { kind } = decodeRecord(table, Uint8Array.from(bytes));
         expect(["record", "newer", "malformed"]).toContain(kind);

@@ -21,8 +21,8 @@ const amounts = fc.oneof(
   fc.stringMatching(/^-?\d{0,4}(\.\d{0,4})? ?(|G|GB|MiB|m|e3)$/),
 );
 
-it("reads or refuses every key, and reads its own view back", () => {
-  fc.assert(
+it("reads or refuses every key, and reads its own view back", async () => {
+  await fc.assert(
     fc.property(fc.dictionary(fc.oneof(names, fc.string()), amounts, { maxKeys: 4 }), (table) => {
       const refused: string[] = [];
       const read = readResources(table, "task", (key) => refused.push(key));
@@ -38,9 +38,9 @@ it("reads or refuses every key, and reads its own view back", () => {
   );
 });
 
-it("starts a share exactly if one GPU has room for it, and overfills none", () => {
+it("starts a share exactly if one GPU has room for it, and overfills none", async () => {
   const share = fc.oneof(fc.integer({ min: 10, max: 999 }), fc.constantFrom(100, 500, 1_000));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(fc.record({ share }), fc.nat(5)), { size: "medium" }),
       (steps) => {
@@ -71,9 +71,9 @@ it("starts a share exactly if one GPU has room for it, and overfills none", () =
   );
 });
 
-it("never reserves more than the capacity, or one GPU twice", () => {
+it("never reserves more than the capacity, or one GPU twice", async () => {
   const need = fc.record({ cpus: fc.integer({ min: 1, max: 5 }), gpus: fc.nat(3) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(need, fc.nat(3)), { maxLength: 40 }), (steps) => {
       const ledger = createLedger({ amounts: { cpus: 8, gpus: 3 }, gpus: ["a", "b", "c"] });
       const taken: Reservation[] = [];
@@ -91,9 +91,9 @@ it("never reserves more than the capacity, or one GPU twice", () => {
   );
 });
 
-it("reads or refuses each GPU key, and reads what a form shows of it back", () => {
+it("reads or refuses each GPU key, and reads what a form shows of it back", async () => {
   const models = fc.oneof(fc.string(), fc.array(fc.string()), fc.anything({ maxDepth: 1 }));
-  fc.assert(
+  await fc.assert(
     fc.property(amounts, models, (size, model) => {
       const refused: string[] = [];
       const file = { gpu_memory: size ?? "", gpu_model: model ?? "" };

@@ -3,7 +3,7 @@
  * error in the usual form where it is one. Method: random bodies, queries, paths and headers over
  * real sockets against a fake product; a failure prints the seed and the smallest request.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { errorKinds } from "../../src/core/errors.ts";
@@ -37,14 +37,14 @@ const jsonBodies = fc.oneof(
   fc.jsonValue(),
 );
 
-function holds<T>(property: fc.IAsyncProperty<T>): Promise<void> {
+function holds<T>(property: fc.Property<T>): Promise<void> {
   return fc.assert(property, { numRuns: 150 });
 }
 
 describe("any request", () => {
   it("with any JSON body is answered", async () => {
     const requests = fc.constantFrom(["POST", "/task/"] as const, ["PATCH", "/task/0"] as const);
-    const runs = fc.asyncProperty(requests, jsonBodies, async ([method, path], body) =>
+    const runs = fc.property(requests, jsonBodies, async ([method, path], body) =>
       isOurs(await rest.ask(method, path, { body: JSON.stringify(body) })),
     );
     await expect(holds(runs)).resolves.toBeUndefined();
@@ -52,7 +52,7 @@ describe("any request", () => {
 
   it("with any bytes as a body is answered", async () => {
     const types = fc.constantFrom("application/json", "text/plain", "multipart/form-data");
-    const runs = fc.asyncProperty(fc.uint8Array({ maxLength: 300 }), types, async (body, type) => {
+    const runs = fc.property(fc.uint8Array({ maxLength: 300 }), types, async (body, type) => {
       const headers = { "content-type": type };
       return isOurs(await rest.ask("POST", "/task/", { body, headers }));
     });
@@ -67,7 +67,7 @@ describe("any request", () => {
       type: fc.option(fc.constantFrom("application/json", "text/plain", ";"), { nil: undefined }),
     });
     const cut = fc.option(fc.integer({ min: 0, max: 200 }), { nil: undefined });
-    const runs = fc.asyncProperty(fc.array(part, { maxLength: 4 }), cut, async (parts, length) => {
+    const runs = fc.property(fc.array(part, { maxLength: 4 }), cut, async (parts, length) => {
       const { headers, body } = multipartBody(parts as Parameters<typeof multipartBody>[0]);
       return isOurs(await rest.ask("POST", "/task/", { headers, body: body.subarray(0, length) }));
     });
@@ -96,7 +96,7 @@ describe("any request", () => {
       fc.oneof(fc.constantFrom("limit", "states", "n", "wait", "createdAfter"), fc.string()),
       fc.oneof(fc.string(), fc.integer().map(String)),
     );
-    const runs = fc.asyncProperty(methods, fc.array(parts), query, async (method, path, given) => {
+    const runs = fc.property(methods, fc.array(parts), query, async (method, path, given) => {
       const url = `/${path.join("/")}?${new URLSearchParams(given).toString()}`;
       const answer = await rest.ask(method, url);
       return method === "HEAD" ? answer.status !== 500 : isOurs(answer);

@@ -6,7 +6,7 @@
  *
  * @module-tag smoke
  */
-import fc, { type Arbitrary } from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, expect, it } from "vitest";
 
 import type { OpenapiDocument } from "../../src/contract/openapi/document.ts";
@@ -43,7 +43,7 @@ it("is answered as described, by every route, whatever was asked before", async 
   const length = { minLength: 1, maxLength: storyLength, size: "max" } as const;
   const story = fc.array(anyOperation.chain(requestTo), length);
   const unasked = new Set(operations.map(({ name }) => name));
-  const property = fc.asyncProperty(story, async (requests) => {
+  const property = fc.property(story, async (requests) => {
     const live = await startLiveRest({ leaseMs: 120_000 });
     try {
       const ids = new Map<string, string>();
@@ -62,7 +62,8 @@ it("is answered as described, by every route, whatever was asked before", async 
     }
   });
   // Chance alone leaves some out.
-  const tour = operations.flatMap((operation) => fc.sample(requestTo(operation), 1));
+  const samples = operations.map((operation) => fc.sample(requestTo(operation), { numRuns: 1 }));
+  const tour = (await Promise.all(samples)).flat();
   await fc.assert(property, { numRuns: stories + 1, examples: [[tour]] });
   expect([...unasked]).toEqual([]);
 });
@@ -72,7 +73,7 @@ interface Request extends Asked {
   readonly path: string;
 }
 
-function requestTo(described: DescribedOperation): Arbitrary<Request> {
+function requestTo(described: DescribedOperation): fc.Arbitrary<Request> {
   const { parameters, requestBody } = described.operation;
   const inPlace = (place: Parameter["in"]) => parameters.filter((each) => each.in === place);
   const schema = requestBody?.content["application/json"]?.schema;
@@ -125,7 +126,7 @@ const contentTypes = [
 ];
 
 /** Tasks of every state are there under the state's name, workers and nodes under their own. */
-function pathPart({ example }: Parameter): Arbitrary<string> {
+function pathPart({ example }: Parameter): fc.Arbitrary<string> {
   const isTask = example === exampleId.slice(0, 8);
   return fc.oneof(
     { arbitrary: fc.constantFrom(...(isTask ? offeredStates : [String(example)])), weight: 9 },
@@ -133,7 +134,7 @@ function pathPart({ example }: Parameter): Arbitrary<string> {
   );
 }
 
-function textsOf(parameters: readonly Parameter[]): Arbitrary<Record<string, string>> {
+function textsOf(parameters: readonly Parameter[]): fc.Arbitrary<Record<string, string>> {
   const needed = parameters.filter(({ required }) => required);
   const textOf = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
   return fc

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { loadTypeText, scheduleFile } from "../../src/config/task-type/schedule-file.ts";
@@ -107,9 +107,9 @@ function print(schedules: object, stored: Record<string, string> = {}) {
   return { ...printed, ...loadTypeText(printed.file.replace(".toml", ""), printed.toml) };
 }
 
-test("a command and every setting survive", () => {
+test("a command and every setting survive", async () => {
   const starts = one("echo ", "\nx", "'", "#!/bin/bash -e\n", "#!/usr/bin/env python3\n");
-  fc.assert(
+  await fc.assert(
     fc.property(bodies, starts, text, ({ task, ...timing }, start, rest) => {
       const environment = { ...task.environment, DEFAULT_COMMAND: start + rest };
       const job = definitionOf({ ...task, type: "bash_task", environment }, timing);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { timetable } from "../../src/calendar/calendar.ts";
@@ -37,7 +37,7 @@ const steps = fc.array(
   { minLength: 1, maxLength: 9 },
 );
 
-test("every due tick is fired, queued or recorded, exactly once and in order", () => {
+test("every due tick is fired, queued or recorded, exactly once and in order", async () => {
   const property = fc.property(policies, fc.constantFrom(1, 5, 60), steps, (policy, every, all) => {
     const definition = { ...scheduleDefaults, ...policy, when: `@every ${every}s`, task };
     const facts = { name: "job", by: "test", now: start, timetable };
@@ -68,7 +68,7 @@ test("every due tick is fired, queued or recorded, exactly once and in order", (
       expect(left.filter((tick) => !isRecorded(tick))).toEqual([]);
     }
   });
-  fc.assert(property, settings);
+  await fc.assert(property, settings);
 });
 
 const word = fc.stringMatching(/^[a-z]{1,8}$/);
@@ -107,11 +107,11 @@ const body = fc.record(
   { requiredKeys: ["when", "task"] },
 );
 
-test("parsing the view of a definition gives the same definition", () => {
+test("parsing the view of a definition gives the same definition", async () => {
   const property = fc.property(body, (given) => {
     const parsed = parseSchedule(JSON.parse(JSON.stringify(given)));
     const view = toDefinitionView({ ...parsed.definition, task: { ...parsed.task, files: [] } });
     expect(parseSchedule(JSON.parse(JSON.stringify(view)))).toEqual(parsed);
   });
-  fc.assert(property, settings);
+  await fc.assert(property, settings);
 });

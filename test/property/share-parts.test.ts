@@ -14,8 +14,8 @@ const anyPart = anything({
   maxDepth: 3,
 });
 
-it("leaves every value as it was", () => {
-  assert(
+it("leaves every value as it was", async () => {
+  await assert(
     property(array(tuple(constantFrom("x", "y"), anyPart)), (entries) => {
       const shareParts = createShareParts();
       const text = JSON.stringify(entries);

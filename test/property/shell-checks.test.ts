@@ -85,7 +85,7 @@ test("a script prints the same, and fails if one of its commands does", async ()
     });
     return { output: { stdout, stderr }, status };
   }
-  fc.assert(
+  await fc.assert(
     fc.property(script, fc.boolean(), ({ text, fails }, isRun) => {
       const [command, given] = isRun ? [evalCommand, { DEFAULT_COMMAND: text }] : [text, {}];
       const { command: checked, variables } = withChecks(command, given, false);

@@ -2,7 +2,7 @@
  * Goal: no output of Slurm or of a job's script is misread, and no option takes over a job.
  * Method: random listings among other users' text, cut-off outcomes, and abbreviated options.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { readWallTime } from "../../src/adapters/driver-batch/dialect.ts";
@@ -18,8 +18,8 @@ const job = fc.record({
   neighbour: fc.string({ unit: fc.constantFrom("x", "|", "\n", " ") }),
 });
 
-test("a listing has each of Blanket's jobs, whatever the other jobs are called", () => {
-  fc.assert(
+test("a listing has each of Blanket's jobs, whatever the other jobs are called", async () => {
+  await fc.assert(
     fc.property(fc.array(job), (jobs) => {
       const lines = jobs.map(
         ({ id, name, state, reason, neighbour }) =>
@@ -36,8 +36,8 @@ test("a listing has each of Blanket's jobs, whatever the other jobs are called",
 
 const two = (value: number) => String(Math.floor(value)).padStart(2, "0");
 
-test("a wall time is read in the forms of Slurm and PBS, and other text is no wall time", () => {
-  fc.assert(
+test("a wall time is read in the forms of Slurm and PBS, and other text is no wall time", async () => {
+  await fc.assert(
     fc.property(fc.nat(1e8), fc.string(), (wallSeconds, other) => {
       const rest = `${two((wallSeconds / 60) % 60)}:${two(wallSeconds % 60)}`;
       const hours = Math.floor(wallSeconds / 3_600);
@@ -50,8 +50,8 @@ test("a wall time is read in the forms of Slurm and PBS, and other text is no wa
   expect(readWallTime("UNLIMITED")).toEqual({ wallSeconds: 0 });
 });
 
-test("a failed command is never a listing, and one without an answer is never a rejection", () => {
-  fc.assert(
+test("a failed command is never a listing, and one without an answer is never a rejection", async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), (stdout, stderr) => {
       expect(slurm.readListing({ exitCode: 1, stdout, stderr }).kind).toBe("unanswered");
       expect(slurm.readSubmission({ exitCode: undefined, stdout, stderr }).kind).toBe("unanswered");
@@ -59,9 +59,9 @@ test("a failed command is never a listing, and one without an answer is never a 
   );
 });
 
-test("no abbreviation of a reserved option passes", () => {
+test("no abbreviation of a reserved option passes", async () => {
   const reserved = fc.constantFrom("array", "requeue", "job-name", "wrap", "output", "export");
-  fc.assert(
+  await fc.assert(
     fc.property(reserved, fc.integer({ min: 0, max: 8 }), fc.string(), (name, length, value) => {
       expect(
         slurm.optionsProblem(["--qos=low", `--${name.slice(0, length)}=${value}`]),
@@ -70,8 +70,8 @@ test("no abbreviation of a reserved option passes", () => {
   );
 });
 
-test("an outcome is read only if it is complete", () => {
-  fc.assert(
+test("an outcome is read only if it is complete", async () => {
+  await fc.assert(
     fc.property(fc.nat(255), fc.nat(), (status, cut) => {
       const line = `exited ${status}\n`;
       expect(parseOutcome(line, 0)).toMatchObject({ cause: "exited", status });

@@ -6,8 +6,8 @@ import { createSplitList } from "../../src/core/placement/split-list.ts";
 
 const ascending = (a: number, b: number) => a - b;
 
-test("insertions and removals in any order", () => {
-  assert(
+test("insertions and removals in any order", async () => {
+  await assert(
     property(array(nat(30), { maxLength: 80, size: "max" }), (values) => {
       const [list, model] = [createSplitList(ascending, 2), new Set<number>()];
       for (const value of values) {

@@ -2,7 +2,7 @@
  * Goal: frames survive any chunking, ports never collide, and only Ctrl-] d detaches.
  * Method: seeded random frames, garbage, port lists and keys.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { createKeyFilter } from "../../src/cli/enter/detach-keys.ts";
@@ -35,12 +35,11 @@ function chunked(bytes: Uint8Array, sizes: readonly number[]): readonly Uint8Arr
 
 const text = fc.string({ unit: "binary" });
 const size = { columns: fc.nat(0xff_ff), rows: fc.nat(0xff_ff) };
-const kind = <const Kind extends string>(...kinds: Kind[]) => fc.constantFrom(...kinds);
 const frame: fc.Arbitrary<Frame> = fc.oneof(
-  fc.record({ kind: kind("data", "stderr"), bytes: fc.uint8Array({ maxLength: 300 }) }),
+  fc.record({ kind: fc.constantFrom("data", "stderr"), bytes: fc.uint8Array({ maxLength: 300 }) }),
   fc.record(
     {
-      kind: kind("open"),
+      kind: fc.constantFrom("open"),
       terminal: fc.record(size),
       environment: fc.dictionary(text, text),
       offset: fc.maxSafeNat(),
@@ -48,15 +47,15 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
     },
     { requiredKeys: ["kind"] },
   ),
-  fc.record({ kind: kind("ready"), offset: fc.maxSafeNat() }),
-  fc.record({ kind: kind("resize"), ...size }),
-  fc.record({ kind: kind("end", "ping") }),
-  fc.record({ kind: kind("exit"), exitCode: fc.nat(255), reason: text }),
-  fc.record({ kind: kind("error"), code: kind("STREAM_REFUSED"), message: text }),
+  fc.record({ kind: fc.constantFrom("ready"), offset: fc.maxSafeNat() }),
+  fc.record({ kind: fc.constantFrom("resize"), ...size }),
+  fc.record({ kind: fc.constantFrom("end", "ping") }),
+  fc.record({ kind: fc.constantFrom("exit"), exitCode: fc.nat(255), reason: text }),
+  fc.record({ kind: fc.constantFrom("error"), code: kind("STREAM_REFUSED"), message: text }),
 );
 
-test("frames round-trip under any chunking", () => {
-  fc.assert(
+test("frames round-trip under any chunking", async () => {
+  await fc.assert(
     fc.property(fc.array(frame), cuts, (frames, sizes) => {
       const bytes = new Uint8Array(Buffer.concat(frames.map(withLength)));
       const split = createFrameSplitter();
@@ -89,8 +88,8 @@ function orMalformed<T>(read: () => T): T | undefined {
   }
 }
 
-test("garbage is BODY_MALFORMED, or a frame that the next hop reads the same", () => {
-  fc.assert(
+test("garbage is BODY_MALFORMED, or a frame that the next hop reads the same", async () => {
+  await fc.assert(
     fc.property(garbage, cuts, (message, sizes) => {
       const split = createFrameSplitter();
       orMalformed(() => chunked(message, sizes).map((chunk) => split(chunk)));
@@ -110,8 +109,8 @@ const port = fc
   .tuple(fc.stringMatching(/^[abA][-_a]?$/), fc.option(portNumber))
   .map(([name, fixed]) => (fixed === null ? name : `${name}=${fixed}`));
 
-test("ports are accepted exactly if their variables and numbers differ", () => {
-  fc.assert(
+test("ports are accepted exactly if their variables and numbers differ", async () => {
+  await fc.assert(
     fc.property(fc.array(port, { maxLength: 5 }), (ports) => {
       const named = Object.fromEntries(ports.map((each) => [each.replace(/=.*/, ""), 1]));
       const fixed = fixedPorts(ports);
@@ -129,11 +128,11 @@ test("ports are accepted exactly if their variables and numbers differ", () => {
   expect(portsProblem([...most, "more"])).toContain("at most");
 });
 
-test("a chosen port is in the range, and nobody else has it", () => {
+test("a chosen port is in the range, and nobody else has it", async () => {
   const valid = fc.array(port, { maxLength: 5 }).filter((all) => portsProblem(all) === undefined);
   const taken = fc.array(fc.oneof(portNumber, fc.integer({ min: 29_990, max: 29_999 })));
   const start = fc.integer({ min: -10, max: 20 }).map((at) => ((at + 10_000) % 10_000) / 10_000);
-  fc.assert(
+  await fc.assert(
     fc.property(valid, taken, taken, start, (ports, used, listening, random01) => {
       const chosen = choosePorts(ports, { used: portResources(used), listening }, random01);
       expect(new Set(Object.values(chosen)).size).toBe(ports.length);
@@ -146,10 +145,10 @@ test("a chosen port is in the range, and nobody else has it", () => {
   );
 });
 
-test("only Ctrl-] d detaches, however the keys arrive", () => {
+test("only Ctrl-] d detaches, however the keys arrive", async () => {
   const prefix = "\u001D";
   const key = fc.constantFrom(prefix + prefix, `${prefix}x`, `${prefix}D`, "d", "\u0003", "é");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key), fc.boolean(), cuts, (keys, detaches, sizes) => {
       let isDetached = false;
       const filter = createKeyFilter(() => (isDetached = true));

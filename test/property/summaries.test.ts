@@ -3,7 +3,7 @@
  * writes, after damage, and after a version without summaries has used the store.
  * Method: random writes with blocks of three tasks, on a store that stops at a random write.
  */
-import { array, assert, asyncProperty, constantFrom, nat, record } from "fast-check";
+import { array, assert, property, constantFrom, nat, record } from "fast-check";
 import { expect, it } from "vitest";
 
 import { BlanketError } from "../../src/core/errors.ts";
@@ -96,7 +96,7 @@ function befall(disk: SimDisk, event: string): void {
 it("a start finds what the records say", async () => {
   let fastStarts = 0;
   await assert(
-    asyncProperty(array(anyBoot, { maxLength: 6, size: "max" }), async (boots) => {
+    property(array(anyBoot, { maxLength: 6, size: "max" }), async (boots) => {
       const disk = createSimDisk({ float: () => 0 } as Chance, () => {});
       let [boot, seq] = [0, 0];
       for (const { changes, writesMax, event } of boots) {

@@ -12,8 +12,8 @@ import { hasTags, missingTags } from "../../src/core/placement/eligible.ts";
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
 const anyTag = constantFrom("gpu", "GPU", "gpu2", "os", "os:linux", "linux", "constructor");
 
-it("matches a task's tags where they are a subset of a worker's, and names the rest", () => {
-  assert(
+it("matches a task's tags where they are a subset of a worker's, and names the rest", async () => {
+  await assert(
     property(uniqueArray(anyTag, { maxLength: 4 }), uniqueArray(anyTag), (needed, offered) => {
       const has = new Set(offered);
       const lacking = [...new Set([...offered, ...needed])].slice(offered.length);

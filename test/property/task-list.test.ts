@@ -24,9 +24,9 @@ const listOf = (edges: readonly (readonly number[])[]) =>
     listItemOf(`item ${index}`, { name: `n${index}`, after: targets.map((one) => `n${one}`) }),
   );
 
-it("orders every item after its dependencies, or names a real cycle", () => {
+it("orders every item after its dependencies, or names a real cycle", async () => {
   const graphs = array(array(nat(9), { maxLength: 2 }), { maxLength: 8 });
-  assert(
+  await assert(
     property(graphs, (edges) => {
       let order: readonly number[];
       try {
@@ -50,10 +50,10 @@ it("orders a chain of 50,000 that is written backwards", () => {
   expect([order[0], order.at(-1)]).toEqual([49_999, 0]);
 });
 
-it("parses any array field, or refuses it with FIELD_INVALID", () => {
+it("parses any array field, or refuses it with FIELD_INVALID", async () => {
   const names = ["range", "matrix", "items", "each", "uploads", "everyNode", "maxParallel"];
   const fields = dictionary(constantFrom(...names), jsonValue(), { maxKeys: 2 });
-  assert(
+  await assert(
     property(oneof(fields, jsonValue()), (given) => {
       try {
         parseArray(given, {});

@@ -2,7 +2,7 @@
  * Goal: the listening sockets of /proc/net/tcp are read exactly, and a row that is cut gives none.
  * Method: random rows in the kernel's format.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { listeningSockets } from "../../src/contract/proc/tcp-table.ts";
@@ -17,8 +17,8 @@ const entry = fc.record({
   }),
 });
 
-test("a table gives its listeners, and a part of it the first ones", () => {
-  fc.assert(
+test("a table gives its listeners, and a part of it the first ones", async () => {
+  await fc.assert(
     fc.property(fc.array(entry), fc.nat(1_000), (entries, length) => {
       const rows = entries.map(({ state, socket: { address, port, userId, inode } }, index) => {
         const hex = port.toString(16).toUpperCase().padStart(4, "0");

@@ -2,7 +2,7 @@
  * Goal: a client gets a terminal's modes whenever it attaches, and can always leave them.
  * Method: seeded random output in random chunks, compared with a model that gets whole sequences.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { createTerminalModes } from "../../src/core/stream/terminal-modes.ts";
@@ -45,7 +45,7 @@ function tracked(text: string, chunkBytes: number) {
   return modes;
 }
 
-test("a client that starts at any byte ends with the modes of the whole output", () => {
+test("a client that starts at any byte ends with the modes of the whole output", async () => {
   const sizes = fc.integer({ min: 1, max: 20 });
   const property = fc.property(output, fc.nat(), fc.nat(), sizes, (parts, cut, count, size) => {
     const text = parts.join("");
@@ -58,16 +58,16 @@ test("a client that starts at any byte ends with the modes of the whole output",
       expect(modesAfter(seen + modes.catchUp() + rest)).toEqual(modesAfter(text));
     expect(modesAfter(text + tracked(text, size).tearDown())).toEqual(modesAfter(""));
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-test("garbage takes no memory", () => {
+test("garbage takes no memory", async () => {
   const property = fc.property(fc.uint8Array({ maxLength: 500 }), (bytes) => {
     const modes = tracked(`${escape}[${"1;".repeat(500)}`, 7);
     modes.push(bytes);
     expect(modes.catchUp().length).toBeLessThan(300);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 // mobydeck/atch#34.

@@ -6,7 +6,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { loadType } from "../../src/config/task-type/load-type.ts";
@@ -59,10 +59,10 @@ const anyEdit = fc.record({
 });
 
 describe("the file of a task type", () => {
-  it("is a type, or says what is wrong with it", () => {
+  it("is a type, or says what is wrong with it", async () => {
     let types = 0;
     let faulty = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...shipped),
         fc.array(anyEdit, { maxLength: 4 }),

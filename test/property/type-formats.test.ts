@@ -3,7 +3,7 @@
  * TOML, and never throw.
  * Method: random documents, whole and with one byte changed.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { stringify } from "smol-toml";
 import { expect, test } from "vitest";
 
@@ -34,8 +34,8 @@ const encoders = {
   msgpack: (document: object) => Buffer.from(pack(document)),
 };
 
-test.each(["json", "msgpack"] as const)("%s reads back, also through TOML", (format) => {
-  fc.assert(
+test.each(["json", "msgpack"] as const)("%s reads back, also through TOML", async (format) => {
+  await fc.assert(
     fc.property(table, (document) => {
       for (const read of [
         parseDocument(format, encoders[format](document)),
@@ -47,8 +47,8 @@ test.each(["json", "msgpack"] as const)("%s reads back, also through TOML", (for
   );
 });
 
-test.each(["json", "msgpack"] as const)("damaged %s is a problem or a document", (format) => {
-  fc.assert(
+test.each(["json", "msgpack"] as const)("damaged %s is a problem or a document", async (format) => {
+  await fc.assert(
     fc.property(table, fc.nat(), fc.nat(255), (document, at, byte) => {
       const bytes = encoders[format](document);
       bytes[at % bytes.length] = byte;

@@ -2,7 +2,7 @@
  * Goal: a usage history survives damage, and thinning keeps its peaks and its CPU time.
  * Method: random series, with random text and cut lines between their points.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
@@ -24,9 +24,9 @@ const series = fc.array(figures, { minLength: 1, maxLength: 60, size: "max" }).m
   return all.map((each) => ({ at: (at += each.durationMs), ...each }));
 });
 
-test("damage loses no other point, and adds none", () => {
+test("damage loses no other point, and adds none", async () => {
   const other = fc.constantFrom("[2,1,1,1,1,1,1]", "[1,99999999999999999,1,1,1,1,1]", "\0\0");
-  fc.assert(
+  await fc.assert(
     fc.property(series, fc.oneof(fc.string(), other), fc.nat(), (points, junk, cut) => {
       const lines = points.map(formatPoint);
       const text = lines.map((line) => `\n${junk}${line.slice(0, cut % line.length)}${line}`);
@@ -45,8 +45,8 @@ function totals(points: readonly UsagePoint[]) {
   };
 }
 
-test("thinning keeps the period, the peaks and the average", () => {
-  fc.assert(
+test("thinning keeps the period, the peaks and the average", async () => {
+  await fc.assert(
     fc.property(series, fc.integer({ min: 1, max: 30 }), (points, pointsMax) => {
       const thinned = thinHistory(points, pointsMax);
       const before = totals(points);

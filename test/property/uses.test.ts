@@ -2,7 +2,7 @@
  * Goal: each entry of `uses` becomes a variable or a path inside the task's directory, or the file
  * is refused at that key. Method: random entries from the pieces that the parser tells apart.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { parseTaskType } from "../../src/contract/task-type/file.ts";
@@ -10,8 +10,8 @@ import { parseTaskType } from "../../src/contract/task-type/file.ts";
 const pieces = ["a", "/", ".", "..", "*", "$", "{", "}", "$A", "${A}", "$BLANKET_ITEM", "{{.a}}"];
 const entry = fc.array(fc.constantFrom(...pieces), { maxLength: 4 }).map((all) => all.join(""));
 
-test("an entry is a variable, a relative path or a problem", () => {
-  fc.assert(
+test("an entry is a variable, a relative path or a problem", async () => {
+  await fc.assert(
     fc.property(entry, (text) => {
       const reading = parseTaskType("flow", { steps: { a: { command: "true", uses: [text] } } });
       if (reading.kind === "problems") {

@@ -2,7 +2,7 @@
  * Goal: numbers that a task gets as text keep their text on every way into a cluster.
  * Method: random decimal numbers, next to strings and comments that look like them.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { stringify } from "smol-toml";
 import { expect, test } from "vitest";
 
@@ -16,8 +16,8 @@ const withEach = (list: string) => load(`[steps.a]\ncommand = "true"\neach = ${l
 const number = fc.stringMatching(/^-?(?:0|[1-9]\d{0,4})(?:\.\d{1,20})?(?:[eE][+-]?0?\d)?$/);
 const noise = fc.string({ unit: fc.constantFrom(...`"'#\\ =,[`.split(""), "1.50", "'''", '"""') });
 
-test("a number keeps its text in TOML, in JSON and in the document that nodes exchange", () => {
-  fc.assert(
+test("a number keeps its text in TOML, in JSON and in the document that nodes exchange", async () => {
+  await fc.assert(
     fc.property(fc.array(number, { minLength: 1, maxLength: 4 }), noise, (values, text) => {
       const [list, note] = [`[${values.join(",")}]`, JSON.stringify(text)];
       const toml = `description = ${note} # ${text}

@@ -1,9 +1,9 @@
-import fc, { type Arbitrary } from "fast-check";
+import * as fc from "fast-check";
 
 import type { JsonSchema } from "../../src/contract/openapi/json-schema.ts";
 
 /** Values that a schema takes, and now and then one that it does not, anywhere within. */
-export function valueLike(schema: JsonSchema): Arbitrary<unknown> {
+export function valueLike(schema: JsonSchema): fc.Arbitrary<unknown> {
   return fc.oneof(
     { arbitrary: valueOf(schema), weight: 20 },
     { arbitrary: fc.constantFrom<unknown>(...odd), weight: 1 },
@@ -35,7 +35,7 @@ const odd = [
   "x".repeat(5_000),
 ];
 
-function valueOf(schema: JsonSchema): Arbitrary<unknown> {
+function valueOf(schema: JsonSchema): fc.Arbitrary<unknown> {
   const { examples, anyOf } = schema;
   const made = anyOf === undefined ? plainValue(schema) : fc.oneof(...anyOf.map(valueLike));
   if (examples === undefined) return made;
@@ -45,7 +45,7 @@ function valueOf(schema: JsonSchema): Arbitrary<unknown> {
   );
 }
 
-function plainValue(schema: JsonSchema): Arbitrary<unknown> {
+function plainValue(schema: JsonSchema): fc.Arbitrary<unknown> {
   if (schema.enum !== undefined) return fc.constantFrom(...schema.enum);
   switch (schema.type) {
     case "object":
@@ -68,7 +68,7 @@ function plainValue(schema: JsonSchema): Arbitrary<unknown> {
 /** Texts that mean something in some field or other. */
 const texts = ["bash_task", "asks", "gpu,linux", "rabbit", "5s", "0", "2026-11-24T10:00:00Z", "1"];
 
-function numberOf({ minimum = -1_000, maximum = 1_000_000 }: JsonSchema): Arbitrary<unknown> {
+function numberOf({ minimum = -1_000, maximum = 1_000_000 }: JsonSchema): fc.Arbitrary<unknown> {
   const edges = [minimum - 1, minimum, maximum, maximum + 1];
   return fc.oneof(
     fc.integer({ min: Math.ceil(minimum), max: Math.min(maximum, minimum + 5) }),
@@ -76,7 +76,11 @@ function numberOf({ minimum = -1_000, maximum = 1_000_000 }: JsonSchema): Arbitr
   );
 }
 
-function objectOf({ properties = {}, required = [], ...schema }: JsonSchema): Arbitrary<unknown> {
+function objectOf({
+  properties = {},
+  required = [],
+  ...schema
+}: JsonSchema): fc.Arbitrary<unknown> {
   const fields = Object.fromEntries(
     Object.entries(properties).map(([name, inner]) => [name, valueLike(inner)]),
   );

@@ -111,9 +111,9 @@ function stateOf(root) {
   });
 }
 
-describe("random trees", () => {
+describe("random trees", async () => {
   const seed = Number(process.env["BLANKET_SEED"] ?? 7);
-  const trees = sample(array(entry, { minLength: 5, maxLength: 25, size: "max" }), {
+  const trees = await sample(array(entry, { minLength: 5, maxLength: 25, size: "max" }), {
     seed,
     numRuns: 12,
   });

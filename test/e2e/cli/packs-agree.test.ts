@@ -75,7 +75,7 @@ const everything = {
 };
 
 const numRuns = Number(process.env["BLANKET_RUNS"] ?? 3);
-const arrays = [everything, ...fc.sample(array, { numRuns, unbiased: true })];
+const arrays = [everything, ...(await fc.sample(array, { numRuns, plugins: [fc.unbiased()] }))];
 
 function withoutIdsAndTimes(text: string): string {
   return text

@@ -87,14 +87,14 @@ test("items see no earlier change, and are served whole", { tags: "smoke" }, asy
 
   const each = fileChanges.map((line) => ({ lines: [line], isRetry: false }));
   const outputs = fc.subarray(["a", "lib/deep", "best", "empty"]);
-  const property = fc.asyncProperty(fc.array(turn, { minLength: 2, maxLength: 5 }), outputs, check);
+  const property = fc.property(fc.array(turn, { minLength: 2, maxLength: 5 }), outputs, check);
   await fc.assert(property, { numRuns: 30, examples: [[each, []]] });
 });
 
-test("the last line of an item counts, whatever else is in the file", () => {
+test("the last line of an item counts, whatever else is in the file", async () => {
   const paths = fc.array(fc.string({ unit: "binary" }));
   const changes = fc.option(fc.record({ hidden: paths, same: paths }), { nil: undefined });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), changes, changes, (junk, first, last) => {
       const lines = [changesLine(1, first), changesLine(1, last), changesLine(12, first)];
       expect(changesOf(`[1,${junk}\n${lines.join("")}`, "1")).toEqual(last);

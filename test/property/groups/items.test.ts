@@ -2,7 +2,7 @@
  * Goal: an array has exactly the items that were written, and any other file is refused cleanly.
  * Method: fast-check writes items as shells and spreadsheets do, and reads them back.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { BlanketError } from "../../../src/core/errors.ts";
@@ -26,9 +26,9 @@ function all(items: Items): readonly Item[] {
   return Array.from({ length: items.count }, (_unused, position) => items.at(position));
 }
 
-it("reads back lines", () => {
+it("reads back lines", async () => {
   const anyLines = fc.array(textOf(...plain));
-  fc.assert(
+  await fc.assert(
     fc.property(anyLines, anyNewline, anyEncoding, (lines, newline, encode) => {
       const items = all(readItemFile(encode(lines.join(newline)), "lines", "f"));
       expect(items.map(({ text }) => text)).toEqual(lines.filter((line) => line.trim() !== ""));
@@ -37,10 +37,10 @@ it("reads back lines", () => {
   );
 });
 
-it("reads back tables", () => {
+it("reads back tables", async () => {
   const anyRows = fc.array(fc.tuple(anyText, anyText));
   const anySeparator = fc.constantFrom(",", ";", "\t");
-  fc.assert(
+  await fc.assert(
     fc.property(anyRows, anySeparator, anyNewline, anyEncoding, (given, mark, newline, encode) => {
       const rows = given.filter((row) => row.join("").trim() !== "");
       const cell = (text: string) =>
@@ -53,9 +53,9 @@ it("reads back tables", () => {
   );
 });
 
-it("reads back checksums", () => {
+it("reads back checksums", async () => {
   const sha256 = "0f".repeat(32);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyText.filter((path) => path !== "")), (paths) => {
       const lines = paths.map((path) => {
         const escaped = path
@@ -71,13 +71,13 @@ it("reads back checksums", () => {
   );
 });
 
-it("refuses a file at once, or can build all of its items", () => {
+it("refuses a file at once, or can build all of its items", async () => {
   const pieces = fc.array(fc.oneof(anyText, fc.constantFrom("a,b\n", "sep=", "\0", '""')));
   const anyBytes = fc.oneof(
     fc.uint8Array(),
     pieces.map((texts) => Buffer.from(texts.join(""))),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyBytes, fc.constantFrom("lines", "table"), (bytes, format) => {
       let items: Items;
       try {
@@ -93,9 +93,9 @@ it("refuses a file at once, or can build all of its items", () => {
   );
 });
 
-it("counts through ranges in ascending order", () => {
+it("counts through ranges in ascending order", async () => {
   const anyRange = fc.tuple(fc.nat(20), fc.integer({ min: 1, max: 7 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyRange, { minLength: 1 }), (ranges) => {
       const parts = ranges.map(([span, step], n) => `${n * 21}-${n * 21 + span}:${step}`);
       const numbers = ranges.flatMap(([span, step], n) =>
@@ -108,9 +108,9 @@ it("counts through ranges in ascending order", () => {
   );
 });
 
-it("has each combination of a matrix once", () => {
+it("has each combination of a matrix once", async () => {
   const anyValues = fc.uniqueArray(anyText, { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyValues, { minLength: 1, maxLength: 4 }), (lists) => {
       const axes = lists.map((values, n) => ({ name: `V${n}`, values }));
       const items = all(inlineItems({ kind: "matrix", axes }));

@@ -3,7 +3,7 @@
  * has succeeded starts again. Method: fast-check, over the matching alone and over whole engines in
  * virtual time.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { inlineItems } from "../../../src/core/group/inline-items.ts";
@@ -16,9 +16,9 @@ const listOf = (items: readonly string[]) => inlineItems({ kind: "list", items }
 const countOf = (items: readonly string[], item: string) =>
   items.filter((one) => one === item).length;
 
-test("matching keeps as many items as both lists have, each at an index of its own", () => {
+test("matching keeps as many items as both lists have, each at an index of its own", async () => {
   const list = fc.array(fc.constantFrom("a", "b", "c", "d", "e"), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(list, list, (before, after) => {
       const change = matchItems(listOf(before), listOf(after));
       const places = before.flatMap((_, position) => movedIndex(change, position + 1) ?? []);
@@ -61,55 +61,50 @@ const round = fc.record({
 });
 
 test("retries of an edited sheet repeat only what they must", { tags: "smoke" }, async () => {
-  const property = fc.asyncProperty(
-    fc.array(round, { minLength: 4, maxLength: 5 }),
-    async (rounds) => {
-      const cluster = await startGroupCluster(["rabbit"]);
-      const { script, runs } = cluster;
-      const versions = Object.fromEntries(ids.map((id) => [id, 0]));
-      let done = new Set<string>();
-      let run;
-      for (const [number, { order, edited, failing }] of rounds.entries()) {
-        for (const id of edited) versions[id] += 1;
-        const rows = order.map((id) => `${id},${versions[id]}`);
-        const expected: string[] = [];
-        const next = new Set<string>();
-        /** Whether the member will have succeeded. */
-        function plan(label: string, out: string): boolean {
-          const fails = failing.includes(label);
-          script[label] = { exits: [Number(fails)], files: { out } };
-          if (!done.has(`${label} ${out}`)) expected.push(label);
-          if (done.has(`${label} ${out}`) || !fails) next.add(`${label} ${out}`);
-          return next.has(`${label} ${out}`);
-        }
-        const outputs = order.map((id, at) => {
-          if (!plan(`a/${id}`, rows[at]) || !plan(`b/${id}`, rows[at])) return undefined;
-          plan(`${numbered}/${id}`, `${rows[at]} at ${at}`);
-          return rows[at];
-        });
-        done = next;
-
-        runs.length = 0;
-        const files = [await cluster.upload("s.csv", `id,v\n${rows.join("\n")}\n`)];
-        const options = { edit: { files }, from: ["join"] };
-        run = await cluster.ended(
-          await (number === 0
-            ? cluster.workflow(flow, { files })
-            : cluster.retryWith(run, options)),
-        );
-
-        expect(cluster.labels().toSorted()).toEqual([...expected, "join"].toSorted());
-        const [join] = cluster.runsOf("join");
-        for (const at of ids.keys())
-          expect(await cluster.read(join, `inputs/b/${at + 1}/out`)).toBe(outputs[at]);
-        const table = (await cluster.read(join, "blanket.inputs/n.tsv")).split("\n").slice(1, -1);
-        const stateAt = (at: number) => (outputs[at] ? "SUCCESS" : "SKIPPED");
-        expect(table).toEqual(order.map((id, at) => `${at + 1}\t${stateAt(at)}\t${id}`));
-        const members = await cluster.members(run, { step: "a", retried: false });
-        const listed = members.toSorted((x, y) => x.index - y.index).map(({ item }) => item);
-        expect(listed).toEqual(order);
+  const property = fc.property(fc.array(round, { minLength: 4, maxLength: 5 }), async (rounds) => {
+    const cluster = await startGroupCluster(["rabbit"]);
+    const { script, runs } = cluster;
+    const versions = Object.fromEntries(ids.map((id) => [id, 0]));
+    let done = new Set<string>();
+    let run;
+    for (const [number, { order, edited, failing }] of rounds.entries()) {
+      for (const id of edited) versions[id] += 1;
+      const rows = order.map((id) => `${id},${versions[id]}`);
+      const expected: string[] = [];
+      const next = new Set<string>();
+      /** Whether the member will have succeeded. */
+      function plan(label: string, out: string): boolean {
+        const fails = failing.includes(label);
+        script[label] = { exits: [Number(fails)], files: { out } };
+        if (!done.has(`${label} ${out}`)) expected.push(label);
+        if (done.has(`${label} ${out}`) || !fails) next.add(`${label} ${out}`);
+        return next.has(`${label} ${out}`);
       }
-    },
-  );
+      const outputs = order.map((id, at) => {
+        if (!plan(`a/${id}`, rows[at]) || !plan(`b/${id}`, rows[at])) return undefined;
+        plan(`${numbered}/${id}`, `${rows[at]} at ${at}`);
+        return rows[at];
+      });
+      done = next;
+
+      runs.length = 0;
+      const files = [await cluster.upload("s.csv", `id,v\n${rows.join("\n")}\n`)];
+      const options = { edit: { files }, from: ["join"] };
+      run = await cluster.ended(
+        await (number === 0 ? cluster.workflow(flow, { files }) : cluster.retryWith(run, options)),
+      );
+
+      expect(cluster.labels().toSorted()).toEqual([...expected, "join"].toSorted());
+      const [join] = cluster.runsOf("join");
+      for (const at of ids.keys())
+        expect(await cluster.read(join, `inputs/b/${at + 1}/out`)).toBe(outputs[at]);
+      const table = (await cluster.read(join, "blanket.inputs/n.tsv")).split("\n").slice(1, -1);
+      const stateAt = (at: number) => (outputs[at] ? "SUCCESS" : "SKIPPED");
+      expect(table).toEqual(order.map((id, at) => `${at + 1}\t${stateAt(at)}\t${id}`));
+      const members = await cluster.members(run, { step: "a", retried: false });
+      const listed = members.toSorted((x, y) => x.index - y.index).map(({ item }) => item);
+      expect(listed).toEqual(order);
+    }
+  });
   await fc.assert(property, runsOr(6));
 });

@@ -2,7 +2,7 @@
  * Goal: packs cover each item once, and no report makes an item succeed that did not.
  * Method: fast-check draws the ends of items, and cuts or damages their report.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { firstTally, openings } from "../../../src/core/group/launch.ts";
@@ -14,8 +14,8 @@ import { stepCodes } from "../../../src/core/spec/progress.ts";
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
 const anyCodes = fc.string({ unit: fc.constantFrom("s", "s", "s", "f", "t", "k"), maxLength: 40 });
 
-it("decodes what it has encoded", () => {
-  fc.assert(
+it("decodes what it has encoded", async () => {
+  await fc.assert(
     fc.property(anyCodes, (codes) => {
       expect(decodeCodes(encodeCodes(codes))).toBe(codes);
     }),
@@ -23,7 +23,7 @@ it("decodes what it has encoded", () => {
   );
 });
 
-it("takes exactly the successes that a cut or damaged report has in full", () => {
+it("takes exactly the successes that a cut or damaged report has in full", async () => {
   const anyKind = fc.constantFrom("success", "error", "stopped", "lost");
   const property = fc.property(
     anyCodes,
@@ -45,7 +45,7 @@ it("takes exactly the successes that a cut or damaged report has in full", () =>
       expect(!ends.includes(".") || /[ft]/.test(ends)).toBe(true);
     },
   );
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 /** The sizes of the packs of an array whose items all succeed. */
@@ -64,12 +64,12 @@ function sizesOf(total: number, size: PackSize, itemUs: number): readonly number
   return sizes;
 }
 
-it("cuts an array into consecutive packs", () => {
+it("cuts an array into consecutive packs", async () => {
   const anySize = fc.oneof(fc.integer({ min: 1, max: 1_000 }), fc.constant("auto" as const));
   const property = fc.property(fc.nat(1_500), anySize, fc.nat(50_000), (total, size, us) => {
     expect(sizesOf(total, size, us + 1).reduce((sum, one) => sum + one, 0)).toBe(total);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 it("sizes packs for three seconds, and smaller ones at both ends", () => {
@@ -121,7 +121,7 @@ it("cuts 8,000 no-ops on six slots into few packs", () => {
   expect(sweep(8_000, Array(6).fill(4_000)).durationsUs.length).toBeLessThanOrEqual(36);
 });
 
-it("lets unequal slots finish together, and frees each within seconds", () => {
+it("lets unequal slots finish together, and frees each within seconds", async () => {
   const slowness = fc.array(fc.double({ min: 1, max: 2, noNaN: true }), { minLength: 2 });
   const itemUs = fc.integer({ min: 1_000, max: 200_000 });
   const property = fc.property(fc.nat(5_000), itemUs, slowness, (total, us, factors) => {
@@ -130,5 +130,5 @@ it("lets unequal slots finish together, and frees each within seconds", () => {
     expect(Math.max(...durationsUs)).toBeLessThan(6_500_000);
     expect(spreadUs).toBeLessThan(3_000_000);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });

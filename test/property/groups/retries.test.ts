@@ -7,7 +7,7 @@
  */
 import { hash } from "node:crypto";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { startGroupCluster } from "../../support/group-cluster.ts";
@@ -140,7 +140,7 @@ it("gives a retry the outputs of a fresh run", { timeout: 1_200_000 }, async () 
     fc.tuple(fc.nat(4), fc.constantFrom(...samples, "none")),
   );
   await fc.assert(
-    fc.asyncProperty(anyCase, async ([steps, rows, rounds, [place, sample]]) => {
+    fc.property(anyCase, async ([steps, rows, rounds, [place, sample]]) => {
       const { cluster, inputs, edit, joins } = await startModel(steps, rows);
       const failing = `${commandOf(steps[place % steps.length], place % steps.length)}/${sample}`;
       cluster.script[failing] = { exits: [1] };

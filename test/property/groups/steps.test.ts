@@ -2,7 +2,7 @@
  * Goal: steps are sorted after their needs, or a real cycle is named; and no step table can throw.
  * Method: fast-check over random graphs, and over any values under the keys of a step.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { parseTaskType, relaxTaskType } from "../../../src/contract/task-type/file.ts";
@@ -11,9 +11,9 @@ import { stepSchema } from "../../../src/contract/task-type/step-schema.ts";
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 500) };
 const names = ["a", "b", "c", "d", "e", "f"];
 
-it("sorts steps after their needs, or names a cycle", () => {
+it("sorts steps after their needs, or names a cycle", async () => {
   const anyNeeds = fc.oneof(fc.constant([]), fc.subarray(names, { maxLength: 2 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyNeeds, { minLength: 6, maxLength: 6 }), (lists) => {
       const needsOf = (name: string): readonly string[] => lists[names.indexOf(name)] ?? [];
       const tables = names.map((name) => [name, { command: "x", needs: needsOf(name) }]);
@@ -36,7 +36,7 @@ it("sorts steps after their needs, or names a cycle", () => {
   );
 });
 
-it("reads a step, or names the key that is wrong", () => {
+it("reads a step, or names the key that is wrong", async () => {
   const anyValue = fc.oneof(
     fc.constantFrom<unknown>(
       "a",
@@ -52,7 +52,7 @@ it("reads a step, or names the key that is wrong", () => {
   const anyKeys = fc.dictionary(fc.constantFrom(...Object.keys(stepSchema.properties)), anyValue, {
     maxKeys: 3,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyKeys, (keys) => {
       const steps = { a: { command: "x" }, b: { wait_for: "x", ...keys } };
       const reading = parseTaskType("flow", relaxTaskType({ steps }));

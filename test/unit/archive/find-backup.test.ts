@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { isBackup } from "../../../src/archive/find-backup.ts";
@@ -13,9 +13,9 @@ const content = fc.uint8Array({ maxLength: 4_000, size: "max" });
 const split = (bytes: Buffer, at: number) =>
   Readable.from([bytes.subarray(0, at), bytes.subarray(at)]);
 
-test("a backup is recognized with or without gzip, wherever its chunks end", () =>
-  fc.assert(
-    fc.asyncProperty(content, fc.nat(2_000), async (rest, at) => {
+test("a backup is recognized with or without gzip, wherever its chunks end", async () =>
+  await fc.assert(
+    fc.property(content, fc.nat(2_000), async (rest, at) => {
       const plain = Buffer.concat([Buffer.from(header), rest]);
       expect(await isBackup(split(plain, at))).toBe(true);
       expect(await isBackup(split(gzipSync(plain), at))).toBe(true);
@@ -23,9 +23,9 @@ test("a backup is recognized with or without gzip, wherever its chunks end", () 
     runs,
   ));
 
-test("no other file is, even if it only looks compressed", () =>
-  fc.assert(
-    fc.asyncProperty(content, async (bytes) => {
+test("no other file is, even if it only looks compressed", async () =>
+  await fc.assert(
+    fc.property(content, async (bytes) => {
       const damaged = Buffer.concat([gzipSync("").subarray(0, 10), bytes]);
       for (const file of [Buffer.from(bytes), gzipSync(bytes), damaged])
         expect(await isBackup(split(file, 1))).toBe(false);

@@ -20,7 +20,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { bytesOf, nameOf } from "../../../src/archive/name-bytes.ts";
@@ -177,9 +177,9 @@ describe("our tarball with odd names and omissions", () => {
   });
 });
 
-it("any name survives decoding, and is well-formed text meanwhile", () => {
+it("any name survives decoding, and is well-formed text meanwhile", async () => {
   const byte = fc.oneof(fc.integer({ min: 1, max: 255 }), fc.constantFrom(0xc3, 0xa9, 0xed, 0xa0));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte), (bytes) => {
       const name = nameOf(Buffer.from(bytes));
       expect([name.isWellFormed(), [...bytesOf(name)]]).toEqual([true, bytes]);
@@ -208,7 +208,7 @@ it("any input ends in a result or a refusal, inside the directory", async () => 
     maxLength: 5,
   });
   await fc.assert(
-    fc.asyncProperty(parts, fc.array(change, { maxLength: 2 }), async (entries, changes) => {
+    fc.property(parts, fc.array(change, { maxLength: 2 }), async (entries, changes) => {
       const tar = tarOf(...entries);
       for (const [block, at, value] of changes) {
         const header = tar.subarray((block % (tar.length / 512)) * 512);

@@ -3,7 +3,7 @@ import { readdirSync, readlinkSync } from "node:fs";
 import { join, win32 } from "node:path";
 import { Readable } from "node:stream";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { linksAmong, resolveLink } from "../../../src/archive/inner-link.ts";
@@ -120,9 +120,9 @@ describe("on Windows", () => {
     expect([...names, ...devices].filter((name) => whyUnsavable(name, "linux"))).toEqual([]);
   });
 
-  it("reads a name that is accepted as a path inside the directory", () => {
+  it("reads a name that is accepted as a path inside the directory", async () => {
     const pieces = fc.array(fc.constantFrom("a", "a", "..", ".", "/", "\\", "C:", " "));
-    fc.assert(
+    await fc.assert(
       fc.property(pieces, (all) => {
         const name = all.join("");
         if (whyUnsavable(name, "win32") !== undefined) return;

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { parseAnacrontab } from "../../../src/calendar/anacrontab.ts";
@@ -79,10 +79,10 @@ test("an anacrontab has periods, delays, names and continuation lines", () => {
   expect(errors.map(({ debian }) => debian)).toEqual(["bad period", "bad delay", "bad command"]);
 });
 
-test("every line that is not a comment or a variable becomes an entry or an error", () => {
+test("every line that is not a comment or a variable becomes an entry or an error", async () => {
   const pieces = ["* * * * * ", "@daily ", "1 ", "root ", "%", "\\%", '"', "#", "\t", "é", "\0"];
   const line = fc.string({ unit: fc.constantFrom(...pieces), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line), fc.constantFrom("\n", "\r\n", "\r"), (all, newline) => {
       const text = all.join(newline);
       const wanted = all.flatMap((one, index) => (/^\s*[^\s#]/.test(one) ? [index + 1] : []));

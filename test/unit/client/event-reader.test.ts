@@ -5,7 +5,7 @@
  */
 import { Readable } from "node:stream";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { readEvents, type ServerEvent } from "../../../src/client/event-reader.ts";
@@ -60,7 +60,7 @@ test("the cut of a stream does not matter", async () => {
     "event: stdout\r\nid: 7\r\ndata: line\r\n\r\n:\n\ndata: ä\ndata: \n\nevent: end\ndata: {}\n\n";
   const whole = await eventsOf(text);
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(text.length), { maxLength: 8 }), async (cuts) => {
+    fc.property(fc.array(fc.nat(text.length), { maxLength: 8 }), async (cuts) => {
       const places = [0, ...cuts.toSorted((a, b) => a - b), text.length];
       const chunks = places.slice(1).map((end, index) => text.slice(places[index], end));
       expect(await eventsOf(...chunks)).toEqual(whole);

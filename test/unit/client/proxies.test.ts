@@ -1,5 +1,5 @@
 /** How the client treats forward proxies, reverse proxies and credentials in a node's address. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { authorizationFor, parseBaseUrl } from "../../../src/client/base-url.ts";
@@ -48,7 +48,7 @@ test("an unusable proxy is an error without its password", () => {
   );
 });
 
-test("no password reaches a printed address or an error", () => {
+test("no password reaches a printed address or an error", async () => {
   const noise = fc.string({ unit: fc.constantFrom(..."1a/?#@:% é\\".split("")), maxLength: 4 });
   const start = fc.constantFrom("http://", "ftp://", "");
   const property = fc.property(start, noise, noise, (scheme, before, after) => {
@@ -60,7 +60,7 @@ test("no password reaches a printed address or an error", () => {
     }
     expect(JSON.stringify(shown)).not.toContain("s3cret");
   });
-  fc.assert(property, { seed: 7, numRuns: 500 });
+  await fc.assert(property, { seed: 7, numRuns: 500 });
 });
 
 test("credentials are sent as Basic authentication unless there is a token", () => {

@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { localAccessOf } from "../../../src/archive/local-script.ts";
@@ -57,11 +57,11 @@ describe("-f", () => {
     expect(names("/*.txt", "linux")).toEqual(["*.txt"]);
   });
 
-  test("any path keeps its drive, and no destination has a backslash", () => {
+  test("any path keeps its drive, and no destination has a backslash", async () => {
     const name = fc.stringMatching(/^\w[\w .-]{0,6}\w$/);
     const names = fc.array(name, { minLength: 1, maxLength: 3 });
     const start = fc.constantFrom("", "C:\\", "d:/", ".\\", "..\\");
-    fc.assert(
+    await fc.assert(
       fc.property(start, names, fc.option(names), (root, parts, given) => {
         const path = root + parts.join("\\");
         const word = given ? `${path}:${given.join("\\")}` : path;

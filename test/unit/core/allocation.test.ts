@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { parseAllocations } from "../../../src/contract/config/allocations.ts";
@@ -84,7 +84,7 @@ test.each([
   expect(() => parse({ a: { driver: "slurm", ...table } })).toThrow(`allocations.a.${key}`);
 });
 
-test("any table is read or refused", () => {
+test("any table is read or refused", async () => {
   const keys = ["driver_options", "resources", "wall_time", "slots", "tags", "command"];
   const tables = fc.dictionary(fc.constantFrom(...keys), fc.jsonValue({ maxDepth: 2 }));
   const property = fc.property(tables, (table) => {
@@ -94,5 +94,5 @@ test("any table is read or refused", () => {
       if (!(error instanceof Refusal)) throw error;
     }
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

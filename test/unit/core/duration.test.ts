@@ -110,8 +110,8 @@ describe("formatDuration", () => {
     expect(formatDuration(ms)).toBe(text);
   });
 
-  it("shows what parseDuration reads as the same, to the two units shown", () => {
-    assert(
+  it("shows what parseDuration reads as the same, to the two units shown", async () => {
+    await assert(
       property(integer({ min: 0, max: limits.durationMsMax }), (ms) => {
         const read = parseDuration(formatDuration(ms));
         expect(read).toBeLessThanOrEqual(ms);

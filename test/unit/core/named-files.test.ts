@@ -1,5 +1,5 @@
 /** Goal: a retry finds the files that a step reads, and tells them from those that it writes. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { pathsIn, staleFiles } from "../../../src/core/group/named-files.ts";
@@ -19,9 +19,9 @@ test.for([
   expect(paths.filter((path) => others.includes(path))).toEqual([]);
 });
 
-test("a script is found after any text, and every path is relative", () => {
+test("a script is found after any text, and every path is relative", async () => {
   const text = fc.string({ unit: fc.constantFrom(..."ab/. $'\"{}<>|;*\n".split("")) });
-  fc.assert(
+  await fc.assert(
     fc.property(text, (before) => {
       const paths = pathsIn(`${before}\nsh fit.sh`, variables, "/proj");
       expect(paths).toContain("fit.sh");

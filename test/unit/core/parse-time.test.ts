@@ -3,7 +3,7 @@
  * Method: a table by hand, and random instants held against the platform's own Date, which core
  * itself may not use.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { adviseOnTime, parseTime } from "../../../src/core/parse-time.ts";
@@ -86,10 +86,10 @@ describe("parseTime", () => {
     expect(parseTime(given)).toBeUndefined();
   });
 
-  it("reads what rfc3339 and Date write, in any zone", () => {
+  it("reads what rfc3339 and Date write, in any zone", async () => {
     const instants = fc.integer({ min: 0, max: Date.UTC(9_999, 11, 31) });
     const zones = fc.integer({ min: -23 * 60 - 59, max: 23 * 60 + 59 });
-    expect(() => {
+    await expect(
       fc.assert(
         fc.property(instants, zones, (ms, minutes) => {
           const size = Math.abs(minutes);
@@ -102,7 +102,7 @@ describe("parseTime", () => {
           if (parseTime(text) !== ms) throw new Error(text);
           if (parseTime(rfc3339(ms)) !== ms) throw new Error(rfc3339(ms));
         }),
-      );
-    }).not.toThrow();
+      ),
+    ).resolves.toBeUndefined();
   });
 });

@@ -3,7 +3,7 @@
  * Method: journals made of lines, cut at every place; and lines that no keeper writes.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../src/core/ids.ts";
@@ -84,8 +84,8 @@ describe("a journal", () => {
     }
   });
 
-  it("leaves out and counts what it can't read, and loses nothing else", () => {
-    fc.assert(
+  it("leaves out and counts what it can't read, and loses nothing else", async () => {
+    await fc.assert(
       fc.property(fc.string({ maxLength: 40 }), (noise) => {
         const line = noise.replaceAll("\n", "");
         const past = parseJournal(`${written(keeper, start)}${line}\n${written(exit)}`);

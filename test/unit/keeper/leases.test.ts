@@ -4,7 +4,7 @@
  * Method: made-up timers, and beside them a clock since boot that also runs when they do not.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 
 import { createLeases } from "../../../src/keeper/leases.ts";
@@ -107,10 +107,10 @@ describe("a lease", () => {
     expect(lapsed).toEqual(["short"]);
   });
 
-  it("lasts until the latest time that was granted while it lasted", () => {
+  it("lasts until the latest time that was granted while it lasted", async () => {
     const leaseMs = fc.integer({ min: 1, max: 1_000 });
     const extensions = fc.array(fc.record({ afterMs: fc.integer({ min: 0, max: 300 }), leaseMs }));
-    fc.assert(
+    await fc.assert(
       fc.property(leaseMs, extensions, (first, more) => {
         const { lapsed, extend } = open("one");
         extend("one", first);

@@ -6,7 +6,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { proxyFor } from "../../../src/client/proxy.ts";
@@ -73,7 +73,7 @@ it("shows no task more than its node sees, whatever it declares or sets", async 
       if (kind > 0) expect(sees(task).length).toBeLessThan(kind);
     }
   });
-  fc.assert(property, { seed: 59, numRuns: 300 });
+  await fc.assert(property, { seed: 59, numRuns: 300 });
 });
 
 it("numbers AMD's GPUs within ROCr's mask", () => {

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { buffer, text } from "node:stream/consumers";
 import { gunzipSync } from "node:zlib";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.ts";
@@ -37,7 +37,7 @@ it("a token is masked in any part of a log, and in its tarball", async () => {
   const { files, read, open } = await disk(log);
   const file = await open();
   await fc.assert(
-    fc.asyncProperty(fc.nat(log.length), fc.nat(300), async (offset, bytes) => {
+    fc.property(fc.nat(log.length), fc.nat(300), async (offset, bytes) => {
       expect(await read(offset, bytes)).toBe(expected.slice(offset, offset + bytes));
       expect((await text(file.read(offset))) === expected.slice(offset)).toBe(true);
     }),

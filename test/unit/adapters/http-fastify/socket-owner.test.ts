@@ -69,7 +69,7 @@ test("a lookup reads the tables if koffi does not load", async () => {
   expect(await find(connection)).toBe(process.geteuid());
 });
 
-test("only an open socket with both ends equal counts, and two owners count as none", () => {
+test("only an open socket with both ends equal counts, and two owners count as none", async () => {
   const [from, to] = ["0100007F:9C40", "0100007F:2245"];
   const end = constantFrom(from, to, "0200007F:9C40", "0100007F:9C41");
   const row = record({ local: end, remote: end, uid: constantFrom(0, 65_534), inode: nat(10) });
@@ -77,7 +77,7 @@ test("only an open socket with both ends equal counts, and two owners count as n
     client: { address: "127.0.0.1", port: 40_000 },
     server: { address: "127.0.0.1", port: 8_773 },
   };
-  assert(
+  await assert(
     property(array(row, { maxLength: 40, size: "max" }), (rows) => {
       const lines = rows.map(
         ({ local, remote, uid, inode }, index) =>

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { readConnection } from "../../../../src/cli/connect/connection.ts";
@@ -167,11 +167,11 @@ describe("a command as one line", () => {
     expect(shellLine(["echo", "it's", "a b", "plain-1"])).toBe("echo 'it'\\''s' 'a b' plain-1");
   });
 
-  test("a shell reads the same words again", () => {
+  test("a shell reads the same words again", async () => {
     const word = fc
       .string({ unit: "grapheme", maxLength: 12 })
       .filter((text) => !text.includes("\0"));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { minLength: 1, maxLength: 4 }), (words) => {
         const line = shellLine(["printf", "%s\\0", ...words]);
         const { stdout } = spawnSync("sh", ["-c", line], { encoding: "utf8" });

@@ -2,7 +2,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { listInputs, type WantedInputs } from "../../../../src/cli/groups/inputs.ts";
@@ -36,7 +36,7 @@ test("the successful members come in the order of the table, or else of their nu
   });
   const tables = fc.uniqueArray(row, { selector: ({ index }) => index });
   const seed = Number(process.env["BLANKET_SEED"] ?? 1);
-  for (const rows of fc.sample(tables, { seed, numRuns: 20 })) {
+  for (const rows of await fc.sample(tables, { seed, numRuns: 20 })) {
     const good = rows.filter(({ state }) => state === "SUCCESS").map(({ index }) => index);
     const paths = (step: string, indexes: number[]) => indexes.map((index) => `${step}/${index}/x`);
     const { list } = await task([...paths("a/b", good), ...paths("old", [...good, 121])], {

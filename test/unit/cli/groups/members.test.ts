@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { printGroupLogs } from "../../../../src/cli/groups/logs.ts";
@@ -61,7 +61,7 @@ const array = shownTask({ id: "g", group: groupOf("array") });
 test("the current members come in item order after any retries", async () => {
   const retries = fc.array(fc.nat(3), { maxLength: 20 });
   await fc.assert(
-    fc.asyncProperty(retries, fc.boolean(), async (counts, follows) => {
+    fc.property(retries, fc.boolean(), async (counts, follows) => {
       const members = [0, 1, 2, 3].flatMap((round) =>
         counts.flatMap((count, index) =>
           round > count ? [] : { index, retriedBy: round < count ? "later" : null },

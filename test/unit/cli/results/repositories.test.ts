@@ -5,7 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { withoutStatCache } from "../../../../src/client/files/git-files.ts";
@@ -125,5 +125,5 @@ test.each([
     const damaged = Buffer.from(first).fill(byte, offset, offset + 1);
     expect(withoutStatCache(damaged.subarray(0, length)).length).toBeLessThanOrEqual(length);
   });
-  fc.assert(survives);
+  await fc.assert(survives);
 });

@@ -2,7 +2,7 @@
  * Goal: a task's output keeps its colours and progress lines, and can do nothing else to the
  * terminal. Method: write bytes in chunks, and read what would be drawn.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { createLogBuffer, logLinesMax } from "../../../../src/cli/top/log-buffer.ts";
@@ -49,7 +49,7 @@ test("memory is bounded", () => {
   expect(Math.max(...linesOf("a".repeat(100_000)).map(widthOf))).toBeLessThan(2_000);
 });
 
-test("any output is harmless, fits when wrapped, and does not depend on its chunks", () => {
+test("any output is harmless, fits when wrapped, and does not depend on its chunks", async () => {
   const pieces = "\x1b [ ] P \\ 31 ; m K \x07 \r \n \t \b \x9b \u202e 日 🚀 a".split(" ");
   const outputs = fc.array(fc.constantFrom(...pieces), { maxLength: 60, size: "max" });
   const property = fc.property(outputs, fc.nat(), (parts, at) => {
@@ -60,5 +60,5 @@ test("any output is harmless, fits when wrapped, and does not depend on its chun
     expect(lines.map(textOf).join("")).not.toMatch(/[\p{Cc}\u202e]/u);
     expect(lines.flatMap((line) => wrap(line, 5)).filter((line) => widthOf(line) > 5)).toEqual([]);
   });
-  fc.assert(property, { seed: 7, numRuns: 1_000 });
+  await fc.assert(property, { seed: 7, numRuns: 1_000 });
 });

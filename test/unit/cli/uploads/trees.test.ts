@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { tarOf } from "../../../../src/archive/pack.ts";
@@ -184,7 +184,7 @@ describe("reading a part", () => {
   it("gives the bytes of the plain packer, wherever a file meets the end of a chunk", async () => {
     const edges = fc.constantFrom(0, 511, 512, 130_048, 131_072, 131_073, 262_144);
     const sizes = fc.array(fc.oneof(edges, fc.nat(150_000)), { maxLength: 8, size: "max" });
-    const property = fc.asyncProperty(sizes, async (all) => {
+    const property = fc.property(sizes, async (all) => {
       const files = all.map((size, n) => [`${"d/".repeat(9 * n)}f`, Buffer.alloc(size, n + 1)]);
       const { entries } = scanTree(await tree(Object.fromEntries(files)), { isAtTop: false });
       expect((await buffer(readPart(entries))).equals(await buffer(tarOf(entries)))).toBe(true);
@@ -197,7 +197,7 @@ describe("splitting", () => {
   const filesOf = (sizes) =>
     sizes.map((sizeBytes, n) => ({ kind: "file", path: `f${n}`, sizeBytes }));
 
-  it("puts every entry in exactly one part within the limits", () => {
+  it("puts every entry in exactly one part within the limits", async () => {
     const sizes = fc.array(fc.nat(40 * mib), { maxLength: 150, size: "max" });
     const property = fc.property(sizes, (all) => {
       const entries = filesOf(all);
@@ -207,7 +207,7 @@ describe("splitting", () => {
       const placed = parts.flatMap((part) => part.entries.map(({ path }) => path));
       expect(placed.toSorted()).toEqual(entries.map(({ path }) => path).toSorted());
     });
-    fc.assert(property, { numRuns: 20, seed: 18 });
+    await fc.assert(property, { numRuns: 20, seed: 18 });
   });
 
   it("changes one part when a file is added", () => {

@@ -3,7 +3,7 @@
  * once any of it is damaged.
  * Method: properties over random secrets, addresses and damages.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
@@ -29,8 +29,8 @@ const tokens: fc.Arbitrary<JoinToken> = fc.record(
   { requiredKeys: ["secret", "addresses"] },
 );
 
-test("says what was put in, as one plain word", () => {
-  fc.assert(
+test("says what was put in, as one plain word", async () => {
+  await fc.assert(
     fc.property(tokens, (token) => {
       const word = formatJoinToken(sha256, token);
       expect(word).toMatch(/^blanket1_[\w-]+$/);
@@ -41,9 +41,9 @@ test("says what was put in, as one plain word", () => {
   );
 });
 
-test("is refused where a character is another, missing or too many", () => {
+test("is refused where a character is another, missing or too many", async () => {
   const damages = fc.record({ at: fc.nat(), put: fc.constantFrom("", "A", "_", "AA", " ", "%") });
-  fc.assert(
+  await fc.assert(
     fc.property(tokens, damages, (token, { at, put }) => {
       const word = formatJoinToken(sha256, token);
       const place = "blanket1_".length + (at % (word.length - "blanket1_".length));

@@ -3,7 +3,7 @@
  * Method: streams cut at random places, and lines around the bound.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { createLineSplitter } from "../../../../src/contract/keeper/line-splitter.ts";
@@ -26,12 +26,12 @@ function split(
 }
 
 describe("a stream of lines", () => {
-  it("gives the same lines wherever it is cut", () => {
+  it("gives the same lines wherever it is cut", async () => {
     const line = fc
       .string({ minLength: 1, maxLength: 20 })
       .map((text) => text.replaceAll("\n", "_"));
     const cuts = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line), cuts, (lines, sizes) => {
         const stream = lines.map((one) => `${one}\n`).join("");
         const pieces: string[] = [];

@@ -4,16 +4,16 @@
  */
 import { isDeepStrictEqual } from "node:util";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { formatLogPosition, parseLogPosition } from "../../../../src/contract/rest/log-position.ts";
 
-it("every id is read back", () => {
+it("every id is read back", async () => {
   const bytes = fc.integer({ min: 0, max: 1e14 });
   const attempts = fc.integer({ min: 1, max: 1_000 });
   const choices = fc.constantFrom("stdout" as const, "stderr" as const, "both" as const);
-  expect(() => {
+  await expect(
     fc.assert(
       fc.property(bytes, bytes, attempts, choices, (stdout, stderr, attempt, choice) => {
         const wanted = {
@@ -24,8 +24,8 @@ it("every id is read back", () => {
         const read = parseLogPosition(formatLogPosition(wanted, choice), choice);
         return isDeepStrictEqual(read, wanted);
       }),
-    );
-  }).not.toThrow();
+    ),
+  ).resolves.toBeUndefined();
 });
 
 it("of the first attempt is the offsets alone", () => {

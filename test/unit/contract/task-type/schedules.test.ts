@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
@@ -53,22 +53,25 @@ test.each([
   expect(withTable(text).problems).toMatchObject([{ key, line }]);
 });
 
-test("any value in a table gives a schedule or a problem", () => {
+test("any value in a table gives a schedule or a problem", async () => {
   const keys = fc.constantFrom(...Object.keys(scheduleTables.items.properties));
   const check = (key, value) => {
     const schedule = [{ when: "@daily", [key]: value }];
     const { type, problems } = parseTaskType("job", { command: "true", schedule });
     expect((type?.schedules ?? problems).length).toBeGreaterThan(0);
   };
-  fc.assert(fc.property(keys, fc.jsonValue({ maxDepth: 2 }), check), { seed: 20, numRuns: 300 });
+  await fc.assert(fc.property(keys, fc.jsonValue({ maxDepth: 2 }), check), {
+    seed: 20,
+    numRuns: 300,
+  });
 });
 
-test("a JSON body keeps any command", () => {
+test("a JSON body keeps any command", async () => {
   const check = (command) => {
     const { toml } = parseTypeBody(JSON.stringify({ command }));
     expect(load(toml).document).toEqual({ command });
   };
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: fc.constantFrom("a", " ", "\n", "\r", "\\", '"', "'", "\0", "é", "😀") }),
       check,

@@ -2,7 +2,7 @@
  * Goal: a compact probe is read as it was meant, and a damaged one is refused.
  * Method: generated probes and generated arrays through the codec.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 import { pack, unpack } from "../../../../src/contract/records/message-pack.ts";
@@ -35,7 +35,7 @@ it("is not used without a digest", () => {
   expect(unpack(encodeFrame({ ...pong, message }))).toEqual({ ...pong, message });
 });
 
-it("loses nothing", () => {
+it("loses nothing", async () => {
   const average = fc.oneof(
     fc.nat().map((percent) => percent / 100),
     fc.double({ min: 0, noNaN: true, noDefaultInfinity: true }),
@@ -49,10 +49,10 @@ it("loses nothing", () => {
     const value = { ...pong, message, vitals: { ...pong.vitals, ...changes } };
     expect(decodeFrame(encodeFrame(value))).toEqual({ kind: "message", value, unknownDeltas: 0 });
   });
-  fc.assert(roundTrips, { seed });
+  await fc.assert(roundTrips, { seed });
 });
 
-it("with a missing or damaged field is malformed, or a message that can be sent again", () => {
+it("with a missing or damaged field is malformed, or a message that can be sent again", async () => {
   const position = fc.nat(fields.length - 1);
   const isSafe = fc.property(position, fc.jsonValue(), (at, value) => {
     expect(decodeFrame(pack(fields.slice(0, at)))).toEqual({ kind: "malformed" });
@@ -60,5 +60,5 @@ it("with a missing or damaged field is malformed, or a message that can be sent 
     if (decoded.kind === "message") encodeFrame(decoded.value);
     else expect(decoded.kind).toBe("malformed");
   });
-  fc.assert(isSafe, { seed });
+  await fc.assert(isSafe, { seed });
 });

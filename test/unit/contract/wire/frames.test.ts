@@ -66,8 +66,8 @@ describe("a frame", () => {
     expect(decodeFrame(pack(frame))).toEqual({ kind: "malformed" });
   });
 
-  it("never makes the reader fail, whatever its bytes", () => {
-    assert(
+  it("never makes the reader fail, whatever its bytes", async () => {
+    await assert(
       property(array(nat(255)), (bytes) => {
         const { kind } = decodeFrame(Uint8Array.from(bytes));
         expect(["message", "unknown", "malformed"]).toContain(kind);

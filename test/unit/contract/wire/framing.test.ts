@@ -28,8 +28,8 @@ function framesOf(pieces: readonly Uint8Array[]): readonly Uint8Array[] {
   return frames;
 }
 
-it("gives the frames that were written, wherever the stream is cut", () => {
-  assert(
+it("gives the frames that were written, wherever the stream is cut", async () => {
+  await assert(
     property(
       array(uint8Array({ maxLength: bytesMax }), { maxLength: 6 }),
       integer({ min: 1, max: 60 }),

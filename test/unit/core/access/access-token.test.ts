@@ -30,8 +30,8 @@ const known = record({
   ...(later === null ? {} : { later }),
 }));
 
-test("joining is the same in any order, any grouping and any number", () => {
-  assert(
+test("joining is the same in any order, any grouping and any number", async () => {
+  await assert(
     property(known, known, known, (a, b, c) => {
       expect(joinTokens(a, b)).toEqual(joinTokens(b, a));
       expect(joinTokens(joinTokens(a, b), c)).toEqual(joinTokens(a, joinTokens(b, c)));

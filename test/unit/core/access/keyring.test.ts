@@ -2,7 +2,7 @@
  * Goal: keyrings converge in any order of merges, stay bounded, and never revive a revoked secret.
  * Method: properties over keyrings built from random rotation steps, and examples for join tokens.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
@@ -28,8 +28,8 @@ const keyrings = fc
   .array(step, { maxLength: 30, size: "max" })
   .map((steps) => steps.reduce((ring, [act, n, side]) => act(ring, secretOf(n, side)), founded));
 
-test("merging is commutative, associative, idempotent and bounded", () => {
-  fc.assert(
+test("merging is commutative, associative, idempotent and bounded", async () => {
+  await fc.assert(
     fc.property(keyrings, keyrings, keyrings, (a, b, c) => {
       const merged = mergeKeyrings(a, b);
       expect(merged).toEqual(mergeKeyrings(b, a));

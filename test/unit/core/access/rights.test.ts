@@ -30,7 +30,7 @@ test.each([
   expect(narrowed(before, caller)).toEqual(expected);
 });
 
-test("a change never widens rights", () => {
+test("a change never widens rights", async () => {
   const rights = record(
     {
       name: constant("x"),
@@ -41,7 +41,7 @@ test("a change never widens rights", () => {
     },
     { requiredKeys: ["name", "scope"] },
   );
-  assert(
+  await assert(
     property(rights, rights, (before, caller) => {
       const after = narrowed(before, caller);
       for (const bound of [before, caller]) {

@@ -5,7 +5,7 @@
  */
 import { posix, win32 } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { BlanketError } from "../../../../src/core/errors.ts";
@@ -23,11 +23,11 @@ function accepted(name: string): string | undefined {
 }
 
 describe("checkUploadPath", () => {
-  it("never lets a path out", () => {
+  it("never lets a path out", async () => {
     const names = fc
       .array(fc.constantFrom(...pieces), { maxLength: 12 })
       .map((all) => all.join(""));
-    expect(() => {
+    await expect(
       fc.assert(
         fc.property(names, (name) => {
           const path = accepted(name);
@@ -38,8 +38,8 @@ describe("checkUploadPath", () => {
           if (!windows.startsWith("D:\\data\\") && !path.includes(":")) throw new Error(windows);
         }),
         { numRuns: 2_000 },
-      );
-    }).not.toThrow();
+      ),
+    ).resolves.toBeUndefined();
   });
 
   it.each(["blanket.json", "blanket.toml", "a/blanket.stdout.log", ".hidden", "a b", "..a", "x:y"])(

@@ -53,8 +53,8 @@ const withLongValues = array(string({ unit, minLength: 6, maxLength: 45, size: "
 });
 const cases = oneof(tuple(values, output), withLongValues);
 
-test("any chunking gives the result of the model", () => {
-  assert(
+test("any chunking gives the result of the model", async () => {
+  await assert(
     property(cases, array(oneof(nat(7), nat(80))), ([secrets, text], sizes) => {
       const masker = createMasker(secrets);
       const bytes = Buffer.from(text);
@@ -71,8 +71,8 @@ test("any chunking gives the result of the model", () => {
   );
 });
 
-test("only a tail that could begin a value is held back", () => {
-  assert(
+test("only a tail that could begin a value is held back", async () => {
+  await assert(
     property(cases, ([secrets, text]) => {
       const masker = createMasker(secrets);
       masker.push(Buffer.from(text));
@@ -148,9 +148,9 @@ test("a secret is masked in a URL, however it is encoded", () => {
   for (const url of urls) expect(maskText(`?key=${url}&`, formsToMask(value))).toBe("?key=***&");
 });
 
-test("base64 keeps less than a byte at each end of a secret, whatever surrounds it", () => {
+test("base64 keeps less than a byte at each end of a secret, whatever surrounds it", async () => {
   const secrets = string({ unit: constantFrom("a", "Z", "?", "é", "7"), minLength: 5 });
-  assert(
+  await assert(
     property(string(), secrets, string(), (before, value, after) => {
       const encoded = Buffer.from(before + value + after).toString("base64");
       const left = maskText(encoded, formsToMask(value)).replaceAll(/[*=]/g, "");

@@ -1,7 +1,7 @@
 /** Goal: a message names a job's program, and quotes none of its arguments or hidden values. */
 import { createHash } from "node:crypto";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { createMessageMask } from "../../../../src/core/notify/message-mask.ts";
@@ -112,11 +112,11 @@ test("the name that its author gave an anacron job stays", () => {
   expect(nameInMessage(name, callsIn("run-parts /x"), sha256)).toBe(name);
 });
 
-test("an argument is masked whatever follows it, and any text can be read", () => {
+test("an argument is masked whatever follows it, and any text can be read", async () => {
   const parts = [..." \n'\"`\\$(){}<>|&;#=".split(""), "<<E", "a", "-p", "echo"];
   const noise = fc.array(fc.constantFrom(...parts)).map((all) => all.join(""));
   const form = fc.constantFrom("X", "-pX", "--a=X", "me:X", "'a X'", '"a: X"', "pg://u:X@h/");
-  fc.assert(
+  await fc.assert(
     fc.property(form, fc.constantFrom("Hunter2", "4821", "xyz12"), noise, (word, value, rest) => {
       const command = `tool ${word.replace("X", value)} ${rest}`;
       expect(mainProgram(callsIn(command))).toBe("tool");

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { parseChannels } from "../../../../src/contract/config/channels.ts";
@@ -110,7 +110,7 @@ describe("a channel table", () => {
     }
   }
 
-  test("is accepted or refused, whatever one key holds", () => {
+  test("is accepted or refused, whatever one key holds", async () => {
     const key = fc.constantFrom(
       "kind",
       "url",
@@ -125,7 +125,7 @@ describe("a channel table", () => {
       "fold",
       "remind",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(hook, mail), key, fc.jsonValue(), (table, name, value) => {
         expect([table.kind, "CONFIG_INVALID"]).toContain(kindOrCode({ ...table, [name]: value }));
       }),
@@ -134,7 +134,7 @@ describe("a channel table", () => {
   });
 });
 
-test("task text cannot leave its code block in chat, or mention anyone", () => {
+test("task text cannot leave its code block in chat, or mention anyone", async () => {
   const pieces = fc.constantFrom(
     "`",
     "```",
@@ -147,7 +147,7 @@ test("task text cannot leave its code block in chat, or mention anyone", () => {
     "\0",
   );
   const texts = fc.array(pieces).map((all) => all.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(texts, texts, (reason, log) => {
       const { text } = JSON.parse(
         webhookBody(

@@ -2,7 +2,7 @@
  * Goal: tasks are picked by priority, then age, among those that a worker may run.
  * Method: random tasks (fast-check) against the plain rule: sort everything, take the first.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
@@ -26,8 +26,8 @@ const taskArbitrary: fc.Arbitrary<WaitingTask> = fc.record({
 const tasksArbitrary = fc.uniqueArray(taskArbitrary, { selector: (task) => task.id });
 
 describe("waiting lines", () => {
-  it("give the first task by priority and age that the worker may run", () => {
-    fc.assert(
+  it("give the first task by priority and age that the worker may run", async () => {
+    await fc.assert(
       fc.property(tasksArbitrary, fc.subarray(["gpu", "linux", "python"]), (tasks, tags) => {
         const lines = createReadyQueues();
         for (const task of tasks) lines.add(task);
@@ -39,8 +39,8 @@ describe("waiting lines", () => {
     );
   });
 
-  it("empty out in pick order, whatever was added and removed", () => {
-    fc.assert(
+  it("empty out in pick order, whatever was added and removed", async () => {
+    await fc.assert(
       fc.property(tasksArbitrary, fc.nat(), (tasks, salt) => {
         const lines = createReadyQueues();
         for (const task of tasks) lines.add(task);

@@ -52,20 +52,20 @@ test.each([
   expect(hiddenValues({ [name]: value })).toEqual(parts);
 });
 
-test("a random key in base64 is masked", () => {
+test("a random key in base64 is masked", async () => {
   const random = uint8Array({ minLength: 1 }).map((seed) =>
     createHash("sha256").update(seed).digest("base64").slice(0, 40),
   );
-  assert(
+  await assert(
     property(random, (value) => {
       expect(hiddenValues({ SECRET: value })).toEqual([value]);
     }),
   );
 });
 
-test("no result is short, or has a line break", () => {
+test("no result is short, or has a line break", async () => {
   const text = string({ unit: oneof(constantFrom("\n", " ", "://", ":", "@", "%2", key)) });
-  assert(
+  await assert(
     property(dictionary(constantFrom("KEY", "URL", "BLANKET_ITEM"), text), (environment) => {
       expect(hiddenValues(environment).filter((value) => !/^[^\n]{16,}$/.test(value))).toEqual([]);
     }),

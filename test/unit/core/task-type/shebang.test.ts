@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
 
 import { shellLine } from "../../../../src/cli/flags/task-flags.ts";
@@ -51,9 +51,9 @@ it("keeps a strict shell strict beside the line's options", () => {
   expect(run("#!/bin/bash -f\necho /*; false; echo on", { isStrict: true })).toEqual([1, "/*\n"]);
 });
 
-it("hands any text to the interpreter unchanged, also where bash is missing", () => {
+it("hands any text to the interpreter unchanged, also where bash is missing", async () => {
   const text = fc.string({ unit: fc.constantFrom(..."'\"\\$`%#!\n{é ".split(""), "#!") });
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.constantFrom("bash", "sh"), (body, shell) => {
       expect(run(`#!/bin/cat\n${body}`, { shell })).toEqual([0, `#!/bin/cat\n${body}\n`]);
     }),

@@ -27,9 +27,9 @@ function createWorld(): World {
 }
 
 describe("an agenda", () => {
-  it("calls in the order of the times, each when it has come", () => {
+  it("calls in the order of the times, each when it has come", async () => {
     const times = array(integer({ min: 0, max: 50 }), { maxLength: 60 });
-    assert(
+    await assert(
       property(times, (given) => {
         const { clock, seen, at } = createWorld();
         for (const [index, time] of given.entries()) at(time, String(index));

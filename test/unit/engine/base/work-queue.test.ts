@@ -1,5 +1,5 @@
 /** The work queue alone, on a manual clock, with runs that end when the test says so. */
-import { array, assert, asyncProperty, constantFrom, tuple } from "fast-check";
+import { array, assert, property, constantFrom, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { type AgainInMs, createWorkQueue } from "../../../../src/engine/base/work-queue.ts";
@@ -147,7 +147,7 @@ describe("requests", () => {
       constantFrom("a", "b", "c"),
     );
     await assert(
-      asyncProperty(array(step, { maxLength: 40, size: "max" }), async (steps) => {
+      property(array(step, { maxLength: 40, size: "max" }), async (steps) => {
         const { queue, clock, open, overlaps, started, end } = createWorld();
         /** For each key, the number of runs that had started before its last request. */
         const requested = new Map<string, number>();
