@@ -64,7 +64,9 @@ export function launch(
   const actual = user === undefined && !isWrapped ? command : wrapped(command);
   // The keeper's own umask keeps its files from the task user.
   const umask = user === undefined ? undefined : process.umask(user.umask);
-  const restore = (): void => void (umask !== undefined && process.umask(umask));
+  const restore = (): void => {
+    if (umask !== undefined) process.umask(umask);
+  };
   spawner.start({ ...actual, input: output.tap?.input }, output.ends, (result) => {
     restore();
     done(result.kind === "spawned" ? result : explain(actual, result.code));

@@ -26,7 +26,9 @@ async function wearOutAndUpgrade() {
     program: [release.launcher],
   }));
   const nodes = [...(await startTestCluster(members))];
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const blanket = (...args: string[]) => runCli(current, args, { BLANKET_URL: nodes[0].url });
   async function restart(index: number, { launcher }) {
     await nodes[index].kill("SIGTERM");

@@ -68,9 +68,9 @@ describe.each(["lower", "higher"])("an old link to a node whose id is %s", (orde
   }
 
   async function start(...peers: readonly TestPeer[]): Promise<void> {
-    onTestFinished(
-      async () => void (await Promise.all(peers.map(({ network }) => network.stop()))),
-    );
+    onTestFinished(async () => {
+      await Promise.all(peers.map(({ network }) => network.stop()));
+    });
     await Promise.all(peers.map(({ network }) => network.start()));
   }
 

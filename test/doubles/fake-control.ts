@@ -108,7 +108,7 @@ export function createFakeControl(): FakeControl {
           yield event;
           if (event.kind === "end") return;
         } else if (follow && !isFinal(found(id).state)) await changed(signal);
-        else return void (yield { kind: "end" as const, state: found(id).state });
+        else return yield { kind: "end" as const, state: found(id).state };
       }
     } finally {
       fake.open -= 1;

@@ -43,7 +43,9 @@ test(
       { name: "otter", args },
       { name: "badger", args },
     ]);
-    onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+    onTestFinished(async () => {
+      await Promise.all(nodes.map((node) => node.dispose()));
+    });
     const [rabbit, otter] = nodes;
     const cli = createCli(otter.url);
 

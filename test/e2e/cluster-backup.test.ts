@@ -19,7 +19,9 @@ import { tempDirectory } from "../support/temp-directory.ts";
 
 async function startCluster(...names: readonly string[]) {
   const nodes = await startTestCluster(names.map((name) => ({ name, args: ["--slots", "3"] })));
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   return nodes;
 }
 

@@ -28,7 +28,9 @@ test("logs and results are readable after their node is killed, removed and rest
   writeFileSync(join(place, "types/precious.toml"), type);
   const rabbit = await startTestNode({ args: ["--name", "rabbit"] });
   const nodes = [rabbit];
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const args = ["--types", join(place, "types")];
   const badger = await joinTestCluster(rabbit, { name: "badger", args });
   nodes.push(badger);

@@ -79,7 +79,9 @@ test("the documented examples finish when the node that accepted them is killed"
     { name: "otter", args: ["--slots", "3", "--tags", "steady"] },
     { name: "badger", args: ["--slots", "3", "--tags", "steady"] },
   ]);
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const [rabbit, otter] = nodes;
   async function type(line: string, { url } = rabbit): Promise<string> {
     const ended = await shell(`cd "$PLACE" && ${line}`, { BLANKET_URL: url, PLACE: place });

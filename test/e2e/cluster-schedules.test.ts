@@ -26,7 +26,9 @@ const names = ["rabbit", "otter", "badger"];
 
 test("a schedule keeps every tick when the node that decides them is killed", async () => {
   const nodes = await startTestCluster(names.map((name) => ({ name })));
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const get = async (node, path) => (await node.request("GET", path)).json();
   const members = await get(nodes[0], "/node/");
   const ids = names.map((name) => members.find((member) => member.name === name).id);
@@ -64,7 +66,9 @@ test("a schedule keeps every tick when the node that decides them is killed", as
 
 test("@always restarts a failing command, and moves it off a drained node", async () => {
   const nodes = await startTestCluster(names.map((name) => ({ name })));
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const environment = { BLANKET_URL: nodes[0].url, PLACE: await tempDirectory() };
   async function output(line: string): Promise<string> {
     const { code, out, err } = await shell(line, environment);
@@ -109,7 +113,9 @@ test("@always restarts a failing command, and moves it off a drained node", asyn
 
 test("a schedule starts no second run while the daemon of the first is stopped", async () => {
   const nodes = await startTestCluster(names.map((name) => ({ name })));
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const place = await tempDirectory();
   const starts = () => readFileSync(join(place, "starts"), "utf8").split("\n").slice(0, -1);
   writeFileSync(join(place, "starts"), "");

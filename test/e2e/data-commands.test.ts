@@ -153,7 +153,9 @@ test.each([
   const root = await directoryWith({ a: "1", large: large.subarray(0, 2 * megabyte), z: "2" });
   const path = join(root, changing);
   const change = during("sending", () => fs.appendFileSync(path, "more"));
-  const onProgress = (progress: TransferProgress) => void (progress.done > 1 && change(progress));
+  const onProgress = (progress: TransferProgress) => {
+    if (progress.done > 1) change(progress);
+  };
   await expect(client.putData(`changes-${changing}`, root, { onProgress })).rejects.toMatchObject({
     code: "UPLOAD_INVALID",
     details: { path },

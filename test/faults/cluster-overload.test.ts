@@ -21,7 +21,9 @@ it("ends an overload with refusals, and loses no connection", async () => {
   const nodes = await startTestCluster(
     Array.from({ length: size }, (_, at) => ({ name: `n${at}`, args: ["--slots", "1"] })),
   );
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const connections = async () =>
     (await peerSockets(nodes)).flatMap(({ ends }) => ends || []).toSorted();
   const before = await eventually(

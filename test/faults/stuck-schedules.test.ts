@@ -174,9 +174,9 @@ async function startPlaces(receiver: string) {
     joinTestCluster(rabbit, { name: "otter" }),
     joinTestCluster(founder, { name: "heron", args }),
   ]);
-  onTestFinished(
-    async () => void (await Promise.all([rabbit, heron, alone].map((node) => node.dispose()))),
-  );
+  onTestFinished(async () => {
+    await Promise.all([rabbit, heron, alone].map((node) => node.dispose()));
+  });
   const otter = restartable(other);
   for (const node of [rabbit, heron, alone]) installWebOn(node);
   await eventually(

@@ -20,7 +20,9 @@ async function sweep(total: number, pack: string): Promise<void> {
   const nodes = [
     ...(await startTestCluster(["rabbit", "otter", "badger"].map((name) => ({ name, args })))),
   ];
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const directory = await tempDirectory();
   const [witness, mended, held, gate] = ["witness", "mended", "held", "gate"].map((name) =>
     join(directory, name),

@@ -12,7 +12,9 @@ test("200 tasks under a limit of 2 never run three at once, although a node is k
   const nodes = await startTestCluster(
     ["rabbit", "otter", "badger"].map((name) => ({ name, args: ["--slots", "2"] })),
   );
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
   const [first, , victim] = nodes;
   const witness = join(first.dataDirectory, "witness");
   const command = `echo + >> ${witness}; sleep 0.05; echo - >> ${witness}`;

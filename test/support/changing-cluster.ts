@@ -38,7 +38,9 @@ const memberOf = (name: string) => ({ name, args: ["--listen", "127.0.0.1:0"] })
 export async function startChangingCluster(tasks: number): Promise<ChangingCluster> {
   const [a, b, c] = await startTestCluster([memberOf("a"), memberOf("b"), memberOf("c")]);
   const nodes = new Map(Object.entries({ a, b, c }));
-  onTestFinished(async () => void (await Promise.all([...nodes.values()].map((n) => n.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all([...nodes.values()].map((n) => n.dispose()));
+  });
   const backlog = await submitBacklog([a, b, c], tasks);
   const logs = new Map<string, string>();
 

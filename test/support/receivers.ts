@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { text } from "node:stream/consumers";
+import { callbackify } from "node:util";
 
 import { SMTPServer } from "smtp-server";
 
@@ -59,10 +60,10 @@ export async function startMailReceiver({ certificate, key }: Certificate, optio
         done(Object.assign(new Error("full"), { responseCode: 452 }));
       else done(address.startsWith("nobody@") ? new Error("no such user") : undefined);
     },
-    async onData(stream, { secure, user, envelope }, done) {
-      const raw = await text(stream);
-      mails.push({ raw, secure, user, to: envelope.rcptTo.map(({ address }) => address) });
-      done();
+    onData(stream, { secure, user, envelope }, done) {
+      const to = envelope.rcptTo.map(({ address }) => address);
+      const keep = async () => void mails.push({ raw: await text(stream), secure, user, to });
+      callbackify(keep)(done);
     },
     ...options,
   });

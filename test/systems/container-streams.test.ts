@@ -55,7 +55,9 @@ function useNode(
 
 async function start(command: string, more = {}): Promise<string> {
   const id = await own.start(command, more);
-  onTestFinished(async () => void (await cancel(id).then(() => own.ended(id))));
+  onTestFinished(async () => {
+    await cancel(id).then(() => own.ended(id));
+  });
   return id;
 }
 
@@ -217,7 +219,9 @@ describe("podman", () => {
       const env = { ...process.env, BLANKET_URL: own.node.url, MINE: "a b" };
       const child = spawn(launcher, args, { cwd: own.shared, env });
       const exited = once(child, "exit");
-      onTestFinished(async () => void (child.kill() && (await exited)));
+      onTestFinished(async () => {
+        if (child.kill()) await exited;
+      });
       await once(child.stdout, "data");
       expect(await cli().output("exec", "mine", "--", 'echo "$MINE|$PATH"')).toBe("a b|/bin\n");
       child.stdin.end();

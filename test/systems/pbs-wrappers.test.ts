@@ -27,7 +27,9 @@ describe("Slurm's PBS wrappers", () => {
   it.for(["exec", "noexec"])("detects a file system mounted with %s", async (option) => {
     const directory = mkdtempSync(join(slurm().directory, "mount"));
     await slurm().run("mount", "-t", "tmpfs", "-o", option, "none", directory);
-    onTestFinished(async () => void (await slurm().run("umount", directory)));
+    onTestFinished(async () => {
+      await slurm().run("umount", directory);
+    });
     const files = createStateFiles(directory);
     await files.create("state", { script: "", command: "", plan: { directory } as never });
     expect(await files.canExecuteScript("state")).toBe(option === "exec");

@@ -78,7 +78,8 @@ async function inquire(state: State, session: Session, attempt: Attempt): Promis
   const finding = parseFinding(reply.result);
   if (finding === undefined) {
     session.fail(badFinding(reply.result));
-    return void (await session.ended);
+    await session.ended;
+    return undefined;
   }
   if (finding !== "found") return conclude(state, attempt, finding);
   attempt.confirmedBy = session;

@@ -86,7 +86,7 @@ export function serve<const R extends Route>(
     handler(request, reply) {
       if (route.refusesAnybody) refuseAnybody(request);
       if (readBody !== undefined) request.body = readBody(request);
-      return handler(request as RequestOf<R>, reply as ReplyOf<R>);
+      return handler(request as RequestOf<R>, reply);
     },
   });
 }

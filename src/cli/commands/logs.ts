@@ -94,7 +94,10 @@ export class Logs extends Command {
       refusePrivate(task);
       refuseFlags(flags, ["attempt"], "applies to one task, not to a group; pass a member's id");
       const chosen = { stream, tail, step: flags.step, failed: flags.failed };
-      if (flags.follow && !flags.json) return void (await followTask(client, task, chosen));
+      if (flags.follow && !flags.json) {
+        await followTask(client, task, chosen);
+        return;
+      }
       const { printGroupLogs } = await import("../groups/logs.ts");
       const following = flags.follow ? new AbortController().signal : undefined;
       return printGroupLogs(client, task, { ...chosen, following, json: flags.json });

@@ -92,7 +92,9 @@ export function createConsole({ isTerminal, atEnd }: ConsoleOptions): Console {
 
   return {
     left: left.signal,
-    readKeys: () => void (isRaw && read()),
+    readKeys: () => {
+      if (isRaw) read();
+    },
     connect(link) {
       if (isConnected) current = Promise.withResolvers();
       isConnected = link !== undefined;

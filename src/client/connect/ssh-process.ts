@@ -1,7 +1,10 @@
 // Starts the user's ssh command, and turns its two pipes into a socket.
 
-import type { ChildProcessWithoutNullStreams as Child } from "node:child_process";
+import type { ChildProcessByStdio } from "node:child_process";
 import type { Socket } from "node:net";
+
+/** A child's pipes are sockets, although Node's types declare plain streams. */
+type Child = ChildProcessByStdio<Socket, Socket, Socket>;
 
 /**
  * `command` is for a shell, such as `ssh -i key`, and so is `prelude`. Windows starts it directly,
@@ -13,7 +16,7 @@ export function spawnSsh(command: string, words: readonly string[], prelude = ""
     process.platform === "win32"
       ? windowsWords(command)
       : ["/bin/sh", "-c", `${prelude}exec ${command} "$@"`, "sh"];
-  const child = spawn(program, [...first, ...words]);
+  const child = spawn(program, [...first, ...words]) as Child;
   return child.on("error", ({ code, message }: NodeJS.ErrnoException) => {
     child.stderr?.unshift(code === "ENOENT" ? `${program} was not found` : message);
   });
@@ -28,8 +31,7 @@ export function windowsWords(command: string): readonly string[] {
 /** Has what `node:http` and `ws` use of a socket. Windows has no socket pair to give to ssh. */
 export function socketOf(child: Child): Socket {
   const { Duplex } = process.getBuiltinModule("node:stream");
-  const input = child.stdin as Socket;
-  const output = child.stdout as Socket;
+  const { stdin: input, stdout: output } = child;
   let idleTimer: NodeJS.Timeout | undefined;
   const duplex = new Duplex({
     allowHalfOpen: false,

@@ -82,7 +82,7 @@ function startSsh(command: string, words: readonly string[]) {
   // ssh survives Ctrl-C, because the command may still have to cancel its task.
   const child = spawnSsh(command, words, "trap '' INT; ");
   const socket = socketOf(child);
-  const stderr = child.stderr as Socket;
+  const { stderr } = child;
   let said = "";
   stderr
     .setEncoding("utf8")

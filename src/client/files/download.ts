@@ -174,9 +174,7 @@ async function saveGroup(
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
       const savable = leaves.filter((leaf) => hasRun(leaf) && hasFolder(leaf, omitted));
-      yield* Map.groupBy(savable, (leaf) =>
-        sharesTarball(leaf) ? leaf.task.id : leaf.path.join("/"),
-      ).values();
+      yield* Map.groupBy(savable, downloadKey).values();
     }
   }
 
@@ -219,6 +217,10 @@ async function saveGroup(
   }
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
+}
+
+function downloadKey(leaf: Leaf): string {
+  return sharesTarball(leaf) ? leaf.task.id : leaf.path.join("/");
 }
 
 /** With `maxParallel`, an array without packs launches a member only when its turn comes. */

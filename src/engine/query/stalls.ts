@@ -13,7 +13,10 @@ export interface Stalls extends Resettable {
 export function createStalls(): Stalls {
   const causes = new Map<TaskId, string>();
   return {
-    note: (id, cause) => void (cause === undefined ? causes.delete(id) : causes.set(id, cause)),
+    note(id, cause) {
+      if (cause === undefined) causes.delete(id);
+      else causes.set(id, cause);
+    },
     has: (id) => causes.has(id),
     causeOf: (id) => causes.get(id),
     explain: (id, reason) => (causes.has(id) ? `${reason}; ${causes.get(id)}` : reason),

@@ -41,7 +41,9 @@ export function createQueues(log: Log, config: NodeConfig, plugins: Plugins): Qu
         });
         feeders.set(queueChannel(name), feeder);
       }
-      return async () => void (await Promise.all([...feeders.values()].map((it) => it.stop())));
+      return async () => {
+        await Promise.all([...feeders.values()].map((it) => it.stop()));
+      };
     },
   };
 }

@@ -19,14 +19,18 @@ const checksOfKind: Readonly<Record<PluginKind, readonly Check[]>> = {
 
 const handshake: Check = {
   name: "answers hello with its protocol and kind",
-  run: async (subject) => void (await subject.start()),
+  run: async (subject) => {
+    await subject.start();
+  },
 };
 
 const commonChecks: readonly Check[] = [
   handshake,
   {
     name: "answers ping, and ignores unknown parameters",
-    run: async (subject) => void (await (await subject.start()).call("ping", { later: true })),
+    run: async (subject) => {
+      await (await subject.start()).call("ping", { later: true });
+    },
   },
   {
     name: "answers an unknown method with an error",

@@ -13,7 +13,9 @@ const receivesMax = 4;
 export const queueChecks: readonly Check[] = [
   {
     name: "answers receive within its limit, and does not wait if wait_ms is 0",
-    run: async (subject) => void (await receive(await subject.start(), 1, 0)),
+    run: async (subject) => {
+      await receive(await subject.start(), 1, 0);
+    },
   },
   { name: "delivers an unsettled message again, with the same id", run: redelivers },
   {
@@ -86,5 +88,6 @@ async function publishes(subject: Subject): ReturnType<Check["run"]> {
   const reply = await plugin.session.call("publish", { outcomes: [outcome] });
   if (reply.kind === "down") throw new Error(reply.cause);
   if (reply.kind === "error") return { skipped: `outcomes = true needs it: ${reply.message}` };
-  return void (await plugin.call("publish", { outcomes: [outcome] }));
+  await plugin.call("publish", { outcomes: [outcome] });
+  return undefined;
 }

@@ -44,7 +44,9 @@ export function createPluginDatabase(
       await state.last;
       await open(state);
     },
-    close: async () => void (await state.last),
+    close: async () => {
+      await state.last;
+    },
     get: async (key) => (await getMany([key]))[0],
     getMany,
     batch: (operations) =>

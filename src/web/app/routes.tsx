@@ -58,7 +58,9 @@ const Manual = lazyPage(
 
 export function Routes() {
   const [error, reset] = useErrorBoundary((cause) => reportError(cause));
-  useEffect(() => void (error !== undefined && reset()), [useLocation().path]);
+  useEffect(() => {
+    if (error !== undefined) reset();
+  }, [useLocation().path]);
   if (error !== undefined) return <Broken />;
   const routes: readonly (readonly [string, ComponentType])[] = [
     ["", isRestricted() ? Tasks : Overview],
@@ -118,7 +120,9 @@ function Broken() {
   // A browser does not try a failed script again until the page is reloaded.
   const [wasLost] = useState(connection.peek() === "lost");
   const isBack = wasLost && connection.value === "live";
-  useEffect(() => void (isBack && location.reload()), [isBack]);
+  useEffect(() => {
+    if (isBack) location.reload();
+  }, [isBack]);
   return (
     <Page title="Error">
       <Empty icon="alert" title="This page could not be shown">

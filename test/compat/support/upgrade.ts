@@ -25,7 +25,9 @@ export async function startReleaseCluster(
     program: programOf(release),
   }));
   const nodes = [...(await startTestCluster(members))];
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.dispose()));
+  });
 
   /** Starts a node that has been stopped. */
   async function start(index: number, build: Build): Promise<void> {

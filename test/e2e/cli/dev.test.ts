@@ -64,7 +64,9 @@ test("goes on without a node that is killed, and ends its tasks, too", async () 
 
 test("--demo runs sample work, and prints the address of the web UI", async () => {
   const dev = cli.start(["dev", "1", "--demo"]);
-  onTestFinished(async () => void (dev.child.kill() && (await dev.ended)));
+  onTestFinished(async () => {
+    if (dev.child.kill()) await dev.ended;
+  });
   const url = await eventually(
     "it has started",
     () => /^Web UI: (\S+)\/ui\/$/m.exec(dev.out())?.[1],

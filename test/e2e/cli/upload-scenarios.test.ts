@@ -36,8 +36,16 @@ const program = `
   await client.follow(submitted.task.id, ({ bytes }) => process.stdout.write(bytes));
   client.close();`;
 
+interface Scenario {
+  readonly files: readonly string[];
+  readonly gitignore?: boolean;
+  readonly checkpoints?: readonly string[];
+  readonly outputs?: readonly string[];
+  readonly data?: readonly string[];
+}
+
 const clients = {
-  CLI: ({ files, gitignore, checkpoints = [], outputs = [], data = [] }) => [
+  CLI: ({ files, gitignore, checkpoints = [], outputs = [], data = [] }: Scenario) => [
     launcher,
     "run",
     ...files.flatMap((path) => ["-f", path]),
@@ -49,7 +57,7 @@ const clients = {
     "--",
     list,
   ],
-  JavaScript: ({ files, gitignore, checkpoints, outputs, data }) => [
+  JavaScript: ({ files, gitignore, checkpoints, outputs, data }: Scenario) => [
     process.execPath,
     "--input-type=module",
     "--eval",

@@ -200,7 +200,9 @@ test("a caller with tighter limits does not get the credential of a running task
   const low = await holder({ scope: "submit", maxPriority: 0 });
   const environment = { DEFAULT_COMMAND: "exec sleep 600" };
   const { task } = await high.submit({ type: "bash_task", environment });
-  onTestFinished(async () => void (await pair.client.cancelTask(task.id)));
+  onTestFinished(async () => {
+    await pair.client.cancelTask(task.id);
+  });
   await pair.entry.reaches(task.id, "RUNNING");
   const print = 'echo "${BLANKET_SUBMITTER_TOKEN:0:18}"';
   expect((await exec(task.id, print, high)).out).toMatch(/^blanket_submitter_/);

@@ -154,7 +154,9 @@ describe("in a task with reserved resources", () => {
     ]);
     await pair.client.cancelTask(id);
     expect((await tied.ended).code).toBe(143);
-    onTestFinished(async () => void (await pair.client.cordonNode("otter", false)));
+    onTestFinished(async () => {
+      await pair.client.cordonNode("otter", false);
+    });
     expect((await pair.cli.blanket("drain", "otter")).out).toMatch(
       new RegExp(`^otter is drained, but .* 1 open command: sh, .* in ${plain.id.slice(0, 8)}\\n$`),
     );

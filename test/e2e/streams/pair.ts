@@ -52,7 +52,9 @@ export function usePair(types: Readonly<Record<string, string>> = {}, slots = 4)
   async function submit(command: string, more: Record<string, unknown> = {}) {
     const environment = { DEFAULT_COMMAND: command, ...(more["environment"] as object) };
     const task = await pair.entry.submit({ type: "bash_task", ...onHost, ...more, environment });
-    onTestFinished(async () => void (await pair.client.cancelTask(task.id).catch(() => undefined)));
+    onTestFinished(async () => {
+      await pair.client.cancelTask(task.id).catch(() => undefined);
+    });
     return task.id;
   }
   const running = async (command = "exec sleep 600", more: Record<string, unknown> = {}) =>

@@ -67,7 +67,9 @@ async function openShell() {
   const terminal = openTerminal();
   const run = `run -i -t node:otter -- 'stty size; ${bash}'`;
   const [, id = ""] = await terminal.blanket(run, /(\w+) is starting[^]*far:$/);
-  onTestFinished(async () => void (await pair.client.cancelTask(id).catch(() => undefined)));
+  onTestFinished(async () => {
+    await pair.client.cancelTask(id).catch(() => undefined);
+  });
   return { ...terminal, id };
 }
 
@@ -209,7 +211,9 @@ test("a wait says why, and its keys work", async () => {
   const flags = "-t node:otter --expose web=18123";
   const waiting = /(\w+) is waiting: .*18123[^]*number 2 in the queue.*$/;
   const [, id = ""] = await blanket(`run -i ${flags} -- '${bash}'`, waiting);
-  onTestFinished(async () => void (await pair.client.cancelTask(id).catch(() => undefined)));
+  onTestFinished(async () => {
+    await pair.client.cancelTask(id).catch(() => undefined);
+  });
   press("C-]", "d");
   await shows(/Ctrl-C to cancel\.\n\w+ keeps its place/);
   await endsWith(0);
@@ -254,7 +258,9 @@ test("`run -i` and `exec -it` replace an unknown TERM, and survive a command tha
   await enter("export TERM=xterm-unheard-of; echo set", /^set$/m);
   const run = `run -i --memory 100MB -t node:otter -- '${bash}'`;
   const [, id = ""] = await blanket(run, /([0-9a-f]{8}) is [^]*far:$/);
-  onTestFinished(async () => void (await pair.client.cancelTask(id).catch(() => undefined)));
+  onTestFinished(async () => {
+    await pair.client.cancelTask(id).catch(() => undefined);
+  });
   async function survives(): Promise<void> {
     // It blocks on the FIFO with its memory, so a node that polls cannot miss it.
     await enter(

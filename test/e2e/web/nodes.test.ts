@@ -7,7 +7,9 @@ import { installWebOn } from "../../support/web-cluster.ts";
 
 test("a node gets a worker and is drained", { tags: ["smoke"] }, async ({ open, node }) => {
   const page = await open("nodes");
-  onTestFinished(async () => void (await node.request("PUT", "/node/otter/uncordon")));
+  onTestFinished(async () => {
+    await node.request("PUT", "/node/otter/uncordon");
+  });
   const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
   const dialog = page.getByRole("dialog");
   await page.getByRole("region", { name: "otter" }).getByText("busy").waitFor();

@@ -54,7 +54,9 @@ test("two owners see whose tasks they change", smoke, async ({ open, node }) => 
 test("a private task has no tabs and no actions", smoke, async ({ open, node }) => {
   const body = { type: "bash_task", tags: ["nowhere"], environment: { DEFAULT_COMMAND: "true" } };
   const task = (await (await node.request("POST", "/task/", body)).json()) as TaskView;
-  onTestFinished(async () => void (await node.request("DELETE", `/task/${task.id}`)));
+  onTestFinished(async () => {
+    await node.request("DELETE", `/task/${task.id}`);
+  });
   const page = await open("tasks");
   // Real accounts need root.
   await page.route(`**/task/${task.id}`, (route) => route.fulfill({ json: privateTask(task) }));

@@ -54,7 +54,9 @@ test(
       driverOptions: { token: "hunter3" },
     };
     await node.request("PUT", "/schedule/ui-edited", { when: "@every 20h", task });
-    onTestFinished(async () => void (await node.request("DELETE", "/schedule/ui-edited")));
+    onTestFinished(async () => {
+      await node.request("DELETE", "/schedule/ui-edited");
+    });
     const page = await open("schedules");
     await page.getByRole("img", { name: "1 run, the first" }).first().waitFor();
     await expectAccessible(page);
@@ -89,7 +91,9 @@ test("a run of a changed schedule offers the current version", smoke, async ({ o
       task: { type: "echo_task", labels: { version } },
     });
   await save("old");
-  onTestFinished(async () => void (await node.request("DELETE", path)));
+  onTestFinished(async () => {
+    await node.request("DELETE", path);
+  });
   const [old] = (await (await node.request("POST", `${path}/run`)).json()) as [TaskView];
   await node.reaches(old.id, "SUCCESS");
   await save("new");

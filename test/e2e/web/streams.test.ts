@@ -20,7 +20,9 @@ async function startServer(node: WebNode) {
   const environment = { DEFAULT_COMMAND: `'${process.execPath}' -e '${server}'` };
   const fields = { tags: ["node:otter"], tty: true, ports: ["web"], environment };
   const { id } = await node.submit({ type: "bash_task", ...fields });
-  onTestFinished(async () => void (await node.request("PUT", `/task/${id}/cancel`)));
+  onTestFinished(async () => {
+    await node.request("PUT", `/task/${id}/cancel`);
+  });
   return node.reaches(id, "RUNNING");
 }
 

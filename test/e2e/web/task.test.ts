@@ -125,7 +125,9 @@ test(
       labels: { a: "b" },
       resources: { cpus: 0.5 },
     });
-    onTestFinished(async () => void (await node.request("DELETE", `/task/${id}`)));
+    onTestFinished(async () => {
+      await node.request("DELETE", `/task/${id}`);
+    });
     const before = await node.task(id);
     const page = await open(`tasks/${id}`, { viewport: { width: 390, height: 800 } });
     await click(page, "Edit");

@@ -12,7 +12,9 @@ test("four windows, too many for two streams each, all stay current", async ({ n
     type: "bash_task",
     environment: { DEFAULT_COMMAND: command },
   });
-  onTestFinished(async () => void (await node.request("PUT", `/task/${id}/cancel`)));
+  onTestFinished(async () => {
+    await node.request("PUT", `/task/${id}/cancel`);
+  });
   await node.reaches(id, "RUNNING");
   const first = await open(`tasks/${id}`);
   const pages = [first];

@@ -124,7 +124,9 @@ export async function wreakHavoc(
   const pauseFor = (leastMs: number) =>
     Promise.race([over, pause(leastMs + chance.below(9_000), true, { ref: false })]);
   const rest = () => pauseFor(1_000);
-  const wait = async () => void (await pauseFor(chance.holds(0.1) ? longFaultMs : 1_000));
+  const wait = async () => {
+    await pauseFor(chance.holds(0.1) ? longFaultMs : 1_000);
+  };
 
   async function strike(host: Host, parts: Parts): Promise<void> {
     const names = Object.keys(hostFaults);

@@ -2,8 +2,8 @@
  * Goal: a log is followed for as long as its task is silent, however often the connection breaks.
  * Method: connections that each live for 20 s of a clock that the test sets.
  */
-import type { IncomingMessage } from "node:http";
-import { Readable } from "node:stream";
+import { IncomingMessage } from "node:http";
+import { Socket } from "node:net";
 
 import { expect, onTestFinished, test, vi } from "vitest";
 
@@ -15,13 +15,12 @@ test("connections that have lived are no failed tries", async () => {
   vi.spyOn(performance, "now").mockImplementation(() => now);
   onTestFinished(() => void vi.restoreAllMocks());
   let opened = 0;
-  async function* silence() {
-    now += 20_000;
-    yield opened > 10 ? 'event: end\ndata: {"state":"SUCCESS"}\n\n' : ":\n\n";
-  }
   const open = async () => {
     opened += 1;
-    return Object.assign(Readable.from(silence()), { headers: {} }) as IncomingMessage;
+    const response = new IncomingMessage(new Socket());
+    response.push(opened > 10 ? 'event: end\ndata: {"state":"SUCCESS"}\n\n' : ":\n\n");
+    response.push(null);
+    return response.once("end", () => (now += 20_000));
   };
   const http: Pick<Http, "open"> = { open };
   const items = followLog(http as Http, "0e", { stream: "both" });

@@ -69,7 +69,9 @@ export function createBlobs({ log, clock }: BlobsDeps, directory: string): Blobs
     });
   }
 
-  const releaseBlob = async (name: string) => void (await protect(name, graceMs - releasedGraceMs));
+  const releaseBlob = async (name: string) => {
+    await protect(name, graceMs - releasedGraceMs);
+  };
 
   return {
     pathOf,

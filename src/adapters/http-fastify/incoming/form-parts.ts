@@ -126,7 +126,9 @@ function boundOverhead(
     counted = overhead + chunk.length;
   };
   // `data` is held in memory even if it is sent as a file.
-  parser.on("file", (name, file) => void (name === dataPart || files.push(file)));
+  parser.on("file", (name, file) => {
+    if (name !== dataPart) files.push(file);
+  });
   request.on("data", onData);
   return () => {
     request.off("data", onData);

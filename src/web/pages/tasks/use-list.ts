@@ -126,7 +126,9 @@ function useListKeys(list: List, setCurrent: (line: number | undefined) => void)
     ArrowUp: () => move(-1),
     ArrowRight: () => setOpen(true),
     ArrowLeft: () => setOpen(false),
-    x: () => void (own && canChange(own) && selection.toggle(own.id, rows.data?.rows ?? [])),
+    x: () => {
+      if (own && canChange(own)) selection.toggle(own.id, rows.data?.rows ?? []);
+    },
     Escape() {
       selection.set([]);
       setCurrent(undefined);

@@ -73,7 +73,9 @@ export function useRows(filter: Filter, range: Range, isHeld: boolean): Rows {
 
   const { error, refresh } = useLoader(`${key} ${held !== undefined}`, load, { on: onTasks });
   const wanted = held && `${range.from} ${range.to}`;
-  useEffect(() => void (wanted && refresh()), [wanted]);
+  useEffect(() => {
+    if (wanted) refresh();
+  }, [wanted]);
   const stepError = useSteps(
     changed(filter, { createdBefore: held?.before ?? "" }),
     held?.window,
@@ -107,7 +109,8 @@ function useSteps(
   const [steps, setSteps] = useState(0);
   useEffect(() => {
     const step = window && nextStep(window, range);
-    if (isBusy.current || !window || !step) return void (isBusy.current || setError(undefined));
+    if (isBusy.current) return;
+    if (!window || !step) return setError(undefined);
     isBusy.current = true;
     listTasks(filter, pageOf(step)).then(
       (tasks) => {

@@ -57,7 +57,9 @@ function startDaemon(world: BatchWorld, stepsMax = Infinity, isStateNew = false)
   driver.listen({
     started() {},
     jobChanged: (_id, _attempt, { status }) => void (told.status = status),
-    voided: () => void (isDead() || (told.result = "voided")),
+    voided() {
+      if (!isDead()) told.result = "voided";
+    },
     ended(_id, _attempt, end) {
       if (isDead()) return;
       told.result = end;

@@ -13,6 +13,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { pbs } from "../../../../src/adapters/driver-batch/dialects/pbs.ts";
 import { commandScript, jobScript } from "../../../../src/adapters/driver-batch/script.ts";
 import { livePath, logName } from "../../../../src/core/log/live.ts";
+import type { DriverRequest } from "../../../../src/ports/driver.ts";
 import { needs } from "../../../support/needs.ts";
 
 async function runJob(profile: string, argv: readonly string[]) {
@@ -21,7 +22,7 @@ async function runJob(profile: string, argv: readonly string[]) {
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
   const directory = mkdtempSync(join(home, "task-"));
   const environment = { OWN: "task" };
-  const request = { argv, directory, environment, timeoutMs: 0, killGraceMs: 0 } as never;
+  const request = { argv, directory, environment, timeoutMs: 0, killGraceMs: 0 } as DriverRequest;
   const files = {
     ".bash_profile": profile,
     script: jobScript(pbs, request, home, { job: { name: directory } } as never),

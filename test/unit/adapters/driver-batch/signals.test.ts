@@ -16,6 +16,7 @@ import { pbs } from "../../../../src/adapters/driver-batch/dialects/pbs.ts";
 import { commandScript, jobScript } from "../../../../src/adapters/driver-batch/script.ts";
 import { createStateFiles } from "../../../../src/adapters/driver-batch/state-files.ts";
 import { undefinedIf } from "../../../../src/core/errors.ts";
+import type { DriverRequest } from "../../../../src/ports/driver.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { jobOf, printed } from "../../../support/systems/dialect-calls.ts";
 
@@ -25,7 +26,13 @@ async function createJob(command: string) {
   const files = createStateFiles(home);
   const directory = join(home, "task");
   const argv = ["sh", "-c", command];
-  const request = { argv, directory, environment: {}, timeoutMs: 0, killGraceMs: 600_000 } as never;
+  const request = {
+    argv,
+    directory,
+    environment: {},
+    timeoutMs: 0,
+    killGraceMs: 600_000,
+  } as DriverRequest;
   const job = jobOf({ name: home, script: join(home, "state/script") });
   const plan = { job, directory, isLeased: false, jobIds: [] };
   const script = jobScript(pbs, request, files.pathOf("state"), plan);

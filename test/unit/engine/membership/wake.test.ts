@@ -20,7 +20,7 @@ const onDesk = { tags: ["desk"] };
 async function startHome(members = { desk: desktop() }, how = "shutdown") {
   const packets = [];
   const deaf = new Set();
-  const inhibitors = { held: 0, refusal: undefined, timeouts: 0 };
+  const inhibitors = { held: 0, refusal: undefined as string | undefined, timeouts: 0 };
   let bootMs = 40_000;
   const bootAt = new Map();
   const all = Object.entries({ server: {}, ...members }).map(([name, { subnet, ...member }]) => {
