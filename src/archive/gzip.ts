@@ -24,10 +24,34 @@ const deflate = promisify(deflateRaw);
 /** A sync flush ends at a byte boundary, so another block can follow. */
 const options = { level: 1, finishFlush: constants.Z_SYNC_FLUSH, chunkSize: 64 * 1024 };
 
-export async function* gzipped(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** Random bytes in base64 shrink to three quarters, and a search for repeats gains nothing more. */
+const base64Ratio = 0.73;
+
+type Bytes = AsyncIterable<Uint8Array>;
+
+export function gzipped(bytes: Bytes): AsyncGenerator<Uint8Array> {
+  return framed(bytes, (block) =>
+    compresses(block, worthwhileRatio) ? deflate(block, options) : stored(block),
+  );
+}
+
+/** For text that has much base64. */
+export function gzippedText(bytes: Bytes): AsyncGenerator<Uint8Array> {
+  return framed(bytes, (block) => {
+    const strategy = compresses(block, base64Ratio)
+      ? constants.Z_DEFAULT_STRATEGY
+      : constants.Z_HUFFMAN_ONLY;
+    return deflate(block, { ...options, level: 6, strategy });
+  });
+}
+
+async function* framed(
+  bytes: Bytes,
+  pack: (block: Buffer) => Uint8Array | Promise<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
   let [crc, sizeBytes] = [0, 0];
   for await (const block of blocksOf(bytes)) {
-    const packed = compresses(block) ? await deflate(block, options) : stored(block);
+    const packed = await pack(block);
     yield sizeBytes === 0 ? Buffer.concat([header, packed]) : packed;
     freeBuffers(block);
     crc = crc32(block, crc);
@@ -56,7 +80,7 @@ async function* blocksOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
 }
 
 /** Whether the data between the runs of zeros is worth compressing. */
-function compresses(block: Buffer): boolean {
+function compresses(block: Buffer, ratio: number): boolean {
   if (block.length < blockBytes) return true;
   const window = block.subarray(blockBytes / 2, blockBytes / 2 + sampleBytes);
   const parts: Uint8Array[] = [];
@@ -64,7 +88,7 @@ function compresses(block: Buffer): boolean {
   const sample = Buffer.concat(parts);
   if (sample.length < sampleBytes / 4) return true;
   const { length } = deflateRawSync(sample, { level: 1, windowBits: 12, memLevel: 5 });
-  return length < worthwhileRatio * sample.length;
+  return length < ratio * sample.length;
 }
 
 /** Calls `take` for each stretch of data, which may be empty, with the zeros that follow it. */

@@ -9,7 +9,7 @@ import { gunzipSync } from "node:zlib";
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
-import { gzipped } from "../../src/archive/gzip.ts";
+import { gzipped, gzippedText } from "../../src/archive/gzip.ts";
 import { tarBytesOf, tarFrom, tarOf } from "../../src/archive/pack.ts";
 
 const settings = {
@@ -37,6 +37,14 @@ async function* chunked(bytes: Buffer, sizes: readonly number[] = []) {
     for (const size of [...sizes, 10_000]) yield bytes.subarray(at, (at += size));
   }
 }
+
+it("shrinks text with base64 to about the size of what that encodes", async () => {
+  const random = noise(3 * blockBytes);
+  const text = Buffer.from(`${random.toString("base64")}\n${"a line\n".repeat(100_000)}`);
+  const zipped = await buffer(gzippedText(chunked(text)));
+  expect(gunzipSync(zipped).equals(text)).toBe(true);
+  expect(zipped.length).toBeLessThan(1.03 * random.length);
+});
 
 it("writes gzip that zlib reads, with the same bytes for any chunking", async () => {
   await fc.assert(

@@ -4,10 +4,11 @@ import { dirname, join } from "node:path";
 import { pipeline as connect } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { createGunzip, createGzip } from "node:zlib";
+import { createGunzip } from "node:zlib";
 
 import { verifyBackup } from "../../archive/backup-lines.ts";
 import { isBackup } from "../../archive/find-backup.ts";
+import { gzippedText } from "../../archive/gzip.ts";
 import { whyUnusable } from "../../archive/make-directory.ts";
 import { readLines } from "../../archive/read-lines.ts";
 import { syncPath } from "../../archive/sync-path.ts";
@@ -89,7 +90,7 @@ export async function saveBackup(ask: Ask, path: string, lacking: readonly LeftO
   }
   try {
     await removeAbandoned(dirname(target));
-    await pipeline(await ask(), metered, createGzip(), createWriteStream(part, { flush: true }));
+    await pipeline(await ask(), metered, gzippedText, createWriteStream(part, { flush: true }));
     const { header, manifest } = await verifyBackup(linesOf(part));
     const leftOut = [...manifest.leftOut, ...lacking];
     const place = await putInPlace(part, target, leftOut);
