@@ -111,6 +111,9 @@ test("a directory comes back with its links followed, its odd names and its mode
   const gets = await Promise.all([1, 2, 3].map(() => client.getData("odd", common)));
   expect(gets.filter(({ savedFiles }) => savedFiles > 0)).toHaveLength(1);
   execFileSync("diff", ["-r", saved, common]);
+  expect(gets[0]).not.toHaveProperty("otherPath");
+  fs.writeFileSync(join(common, "a/older"), "");
+  expect((await blanket("data", "get", "odd", common)).err).toMatch(/lacks, such as .*a\/older/);
 });
 
 test("a new version sends only its changes, and one file is a data set too", async () => {

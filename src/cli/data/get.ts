@@ -1,4 +1,5 @@
 import type { SavedData } from "../../client/data/get.ts";
+import { shownName } from "../../core/file-name.ts";
 import { parseDataReference, referenceText } from "../../core/spec/data-use.ts";
 import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -7,8 +8,9 @@ import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, sayWarnings } from "../terminal/terminal.ts";
 import { contentText, transfer } from "./report.ts";
 
 export class DataGet extends Command {
@@ -31,11 +33,18 @@ export class DataGet extends Command {
     const { args, flags } = await this.parse(DataGet);
     const { force } = flags;
     const directory = args.dir ?? parseDataReference(args.name).name;
+    if (directory === "-") throw usage("`data get` saves to a directory; use ./- for that name.");
     const client = connect(flags);
     const saved = await transfer((observer) =>
       client.getData(args.name, directory, { ...observer, force }),
     );
-    if (saved) await print(flags.json ? asJson(saved) : `${harmless(savedText(saved))}\n`);
+    if (saved === undefined) return;
+    await print(flags.json ? asJson(saved) : `${harmless(savedText(saved))}\n`);
+    if (saved.otherPath === undefined) return;
+    const other = `${directory}/${shownName(saved.otherPath)}`;
+    sayWarnings([
+      `${directory} also has files that ${referenceText(saved)} lacks, such as ${other}`,
+    ]);
   }
 }
 

@@ -12,12 +12,18 @@ import {
 
 import { whyUnsavable } from "../../archive/local-name.ts";
 import { createPace } from "../../archive/pace.ts";
-import { type DataFile, isDirectory, type Manifest } from "../../core/data/manifest.ts";
+import {
+  type DataFile,
+  indexOfPath,
+  isDirectory,
+  type Manifest,
+} from "../../core/data/manifest.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import { firstNames } from "../../present/count.ts";
 import type { Observer } from "../api/observer.ts";
+import { namesIn } from "../files/local-tree.ts";
 import { isExecutable, seenOf } from "../uploads/local-file.ts";
 import { createHasher } from "./hash.ts";
 import { placeOf } from "./scan.ts";
@@ -74,6 +80,19 @@ export async function surveyDestination(
 export function setExecutable(path: string, isOn: boolean): void {
   const { mode } = statSync(placeOf(path));
   chmodSync(placeOf(path), isOn ? mode | ((mode & 0o444) >> 2) : mode & ~0o111);
+}
+
+/** Looks only into the directories that the version has. */
+export function findOther(root: string, manifest: Manifest, prefix = ""): string | undefined {
+  for (const name of namesIn(`${root}/${prefix}`)) {
+    const path = prefix + name;
+    if (indexOfPath(manifest, path) !== undefined) continue;
+    const index = manifest.indexFrom(`${path}/`);
+    const isKnown = index < manifest.length && manifest.at(index).path.startsWith(`${path}/`);
+    const other = isKnown ? findOther(root, manifest, `${path}/`) : path;
+    if (other !== undefined) return other;
+  }
+  return undefined;
 }
 
 function lookAt(path: string): Stats | undefined {

@@ -19,7 +19,13 @@ import { hasCode } from "../failures.ts";
 import { createPatience } from "../files/patience.ts";
 import { inTurn } from "../files/turn.ts";
 import type { Http } from "../http.ts";
-import { cannotSave, type Destination, setExecutable, surveyDestination } from "./destination.ts";
+import {
+  cannotSave,
+  type Destination,
+  findOther,
+  setExecutable,
+  surveyDestination,
+} from "./destination.ts";
 import { fetchVersion, patientRead } from "./fetch-version.ts";
 import { dataStagingPrefix } from "./scan.ts";
 
@@ -33,6 +39,8 @@ export interface SavedData extends DataVersionView {
   /** The files that this call wrote. The others were there already. */
   readonly savedFiles: number;
   readonly receivedBytes: number;
+  /** One of the paths in the directory that the version lacks, such as from an older one. */
+  readonly otherPath?: string;
 }
 
 interface Get {
@@ -103,7 +111,9 @@ async function save(
     destination.correctModes();
     if (fs.existsSync(staging)) fs.rmSync(staging, { recursive: true });
   });
-  return { ...version, directory, savedFiles: get.savedFiles, receivedBytes: get.receivedBytes };
+  const { savedFiles, receivedBytes } = get;
+  const otherPath = findOther(directory, manifest);
+  return { ...version, directory, savedFiles, receivedBytes, ...(otherPath && { otherPath }) };
 }
 
 /** Creates all that has no content, and chooses the entries to ask for. */
@@ -278,6 +288,8 @@ function saving<T>(path: string, act: () => T): T {
 
 function saveFault(path: string, error: unknown): unknown {
   if (!(error instanceof Error && "syscall" in error)) return error;
+  if (["EEXIST", "ENOTDIR"].includes(errnoOf(error)))
+    return cannotSave(path, "a file is in the place of a directory; move it away", error);
   const why = `${errnoOf(error)}; check that it is in a directory that you may write to, and that the disk has room`;
   return cannotSave(path, why, error);
 }
