@@ -152,6 +152,7 @@ const dataSet = Type.Object({
   account: Type.Optional(text),
   isShared: flag,
   isRestored: flag,
+  removedAt: Type.Optional(milliseconds),
 });
 
 export const dataVersion = Type.Object({
@@ -164,6 +165,7 @@ export const dataVersion = Type.Object({
   account: Type.Optional(text),
   createdAt: milliseconds,
   createdBy: text,
+  putBy: Type.Optional(listOf(text)),
   keepers: listOf(nodeId),
   damage: Type.Optional(listOf(Type.Object({ node: nodeId, ...range, path: text }))),
 });

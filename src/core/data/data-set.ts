@@ -17,6 +17,8 @@ export type DataSet = {
   readonly isShared?: true;
   /** It came from this cluster's backup, so a repeated restore may add versions to it. */
   readonly isRestored?: true;
+  /** When a version was last removed, in Unix milliseconds. */
+  readonly removedAt?: number;
 };
 
 /** The blob with the compressed text of a manifest. */
@@ -45,6 +47,8 @@ export type DataVersion = {
   /** Unix milliseconds. */
   readonly createdAt: number;
   readonly createdBy: string;
+  /** If a task has put it: the ids of that task and its groups, and each `GROUP/STEP`. */
+  readonly putBy?: readonly string[];
   /** The nodes that have synced the tree, and do not drop it. */
   readonly keepers: readonly NodeId[];
   readonly damage?: readonly DataDamage[];
@@ -57,6 +61,10 @@ export function treeOf(name: string, account: string | undefined, digest: string
 
 export function folderOf(tree: DataTree): string {
   return tree.slice(0, tree.indexOf("/"));
+}
+
+export function dataSetOf(tree: DataTree): string {
+  return tree.slice(0, tree.search(/[+/]/));
 }
 
 export function digestOf(tree: DataTree): string {

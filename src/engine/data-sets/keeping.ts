@@ -66,7 +66,8 @@ function work(deps: KeepingDeps, key: string, retries: number, isStarted: () => 
   const { options, session, members, named, dataTrees } = deps;
   const version = named.get("data-version", key);
   if (version === undefined) return undefined;
-  if (!isCaughtUp(session)) return retryMs.first;
+  // The members are unknown for a moment after a start.
+  if (!isCaughtUp(session) || members.all().length === 0) return retryMs.first;
   const { tree, keepers } = version;
   const isCurrent = (): boolean => isStarted() && named.get("data-version", key) === version;
   const againInMs = backoffMs(retryMs, retries);

@@ -8,14 +8,12 @@ import { mayAccess } from "../../core/rights/privacy.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { type DataReference, referenceText } from "../../core/spec/data-use.ts";
 import { assertReady } from "../base/session.ts";
-import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import { type CheckedSpecDeps, scheduledSpec } from "../submission/checked-spec.ts";
 import type { NewVersionDeps } from "./new-version.ts";
 
 export type RemoveDataDeps = NewVersionDeps &
   CheckedSpecDeps & {
-    readonly replica: Replica;
     readonly antiEntropy: AntiEntropy;
   };
 
@@ -44,11 +42,11 @@ export async function removeData(
   await mapConcurrent(removed.toReversed(), removalsAtOnce, (version) =>
     namedRecords.update("data-version", referenceText(version), () => undefined),
   );
-  if (isAll) {
-    await namedRecords.update("data-set", name, (current) =>
-      current && current.last === set?.last ? { last: current.last } : current,
-    );
-  }
+  const removedAt = deps.ports.clock.now();
+  await namedRecords.update("data-set", name, (current) => {
+    const isFreed = isAll && current?.last === set?.last;
+    return current && { ...(isFreed ? { last: current.last } : current), removedAt };
+  });
   return removed.map(({ version }) => version).toReversed();
 }
 

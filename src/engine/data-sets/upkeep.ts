@@ -1,7 +1,7 @@
 // Looks for damage in this node's trees, and deletes those that no version has.
 
 import { backoffMs } from "../../core/backoff.ts";
-import { folderOf } from "../../core/data/data-set.ts";
+import { dataSetOf, folderOf } from "../../core/data/data-set.ts";
 import { limits } from "../../core/limits.ts";
 import { type DataTree, referenceText } from "../../core/spec/data-use.ts";
 import { createLifecycle, createPeriodic, type Loop, type Resettable } from "../base/lifecycle.ts";
@@ -12,6 +12,7 @@ import type { DataFetcher } from "../data-trees/fetcher.ts";
 import type { DataTrees, FoundDamage } from "../data-trees/trees.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { NamedRecords } from "../named/named-records.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type CopiesDeps, fetchOrderOf } from "./copies.ts";
 
@@ -19,6 +20,7 @@ export interface UpkeepDeps extends CopiesDeps {
   readonly ports: EnginePorts;
   readonly session: Session;
   readonly replica: Replica;
+  readonly named: NamedIndex;
   readonly runs: Runs;
   readonly namedRecords: NamedRecords;
   readonly dataTrees: DataTrees;
@@ -50,7 +52,10 @@ export function createUpkeep(deps: UpkeepDeps): Loop & Resettable {
     const now = ports.clock.now();
     for (const { tree, isWhole, usedAt, checkedAt } of dataTrees.all()) {
       if (isWhole && (usedAt > checkedAt || now - checkedAt > checkEveryMs)) checks.add(tree);
-      if (now - usedAt > limits.unfinishedDataMs && isUnrecorded(deps, tree)) removals.add(tree);
+      // A restart forgets the trees of removed versions that were still pinned.
+      const removedAt = deps.named.get("data-set", dataSetOf(tree))?.removedAt ?? 0;
+      const isUnwanted = usedAt <= removedAt || now - usedAt > limits.unfinishedDataMs;
+      if (isUnwanted && isUnrecorded(deps, tree)) removals.add(tree);
     }
   }
 

@@ -115,6 +115,19 @@ describe("a put", () => {
 });
 
 describe("a removal", () => {
+  it("frees the space although the node restarts at once, but keeps a later put's files", async () => {
+    const lab = await startDataCluster(["rabbit"]);
+    await lab.put("cats", cats);
+    await lab.remove("cats");
+    await lab.pass(1_000);
+    const { packed, manifest, digest } = versionOf({ later: "file" });
+    await lab.at((control) => control.upload(Readable.from([packed])));
+    await lab.at((control) => control.putData(admin, { name: "cats", manifest }));
+    await lab.restartAll();
+    await lab.pass(3_700_000);
+    expect([...lab.machines.rabbit.data().trees.keys()]).toEqual([`cats/${digest}`]);
+  });
+
   it("is refused while a task or a schedule needs the version", async () => {
     const lab = await startDataCluster();
     await lab.put("cats", cats);
