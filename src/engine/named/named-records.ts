@@ -215,7 +215,7 @@ function assertDecided(
 function undecided({ kind, name }: Target<NamedKind>, reason: string): BlanketError {
   return new BlanketError(
     "TASK_UNDECIDED",
-    `the ${kind} ${name} cannot be changed now: ${reason}; try again.`,
+    `the ${kind.startsWith("data-") ? "data set" : kind} ${name} cannot be changed now: ${reason}; try again.`,
     { name },
   );
 }

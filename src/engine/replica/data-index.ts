@@ -117,7 +117,7 @@ function unknownData({ name, version }: DataReference, names: ReadonlySet<string
     ? `did you mean ${meant}?`
     : `create it with \`blanket data put ${name} DIR\`.`;
   const message = names.has(name)
-    ? `the data set ${name} has no version ${version}; see \`blanket data ls ${name}\`.`
+    ? `the data set ${name} has no version ${version}; see \`blanket data ls ${name}\`, or take the newest with --data ${name}.`
     : `there is no data set ${name}; ${advice}`;
   return new BlanketError("DATA_UNKNOWN", message, { name, ...(version && { version }) });
 }
