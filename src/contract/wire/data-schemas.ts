@@ -24,7 +24,13 @@ export const keepingData = Type.Object({
 export const importData = Type.Object({
   kind: Type.Literal("import-data"),
   order: Type.Object({
-    actor: Type.Object({ owner: text, scope: Type.Optional(scope), own, account }),
+    actor: Type.Object({
+      owner: text,
+      scope: Type.Optional(scope),
+      own,
+      account,
+      task: Type.Optional(taskId),
+    }),
     name: text,
     shared: Type.Boolean(),
     id: taskId,

@@ -14,7 +14,7 @@ import type { PutState } from "./view.ts";
 
 /** What the node with the task's directory has to put. The calling node has checked the task. */
 export interface ImportOrder {
-  readonly actor: Pick<Actor, "owner" | "scope" | "own" | "account">;
+  readonly actor: Pick<Actor, "owner" | "scope" | "own" | "account" | "task">;
   readonly name: string;
   readonly shared: boolean;
   readonly id: TaskId;

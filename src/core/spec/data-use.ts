@@ -57,10 +57,21 @@ export function parseDataUse(text: string): DataUse {
   const [first = ""] = text.split(":");
   const reference = parseDataReference(first);
   const path = dataPathIn(text);
+  if (text === `${first}:${path}` && isMisleading({ ...reference, path })) {
+    const meant = path === "latest" ? first : `${first}@${path.replace("v", "")}`;
+    throw invalid(
+      `${quoted(text)} names a path, and not a version; write ${meant}, or ${first}:./${path} for that path.`,
+    );
+  }
   if (pathPattern.test(path) && path.length <= pathCharsMax) return { ...reference, path };
   throw invalid(
     `${quoted(text)} has no valid path; write one inside the task's directory, with letters, digits, dots, dashes and underscores, as in ${first}:data.`,
   );
+}
+
+/** Docker and W&B write a version as `NAME:3`, `NAME:v3` or `NAME:latest`. */
+function isMisleading({ version, path }: DataUse): boolean {
+  return version === undefined && /^(?:v?\d+|latest)$/.test(path);
 }
 
 /** The path in `NAME[@VERSION][:PATH]`. The text need not be valid. */
@@ -103,7 +114,9 @@ export function referenceText({ name, version }: DataReference): string {
 }
 
 export function dataUseText(use: DataUse): string {
-  return use.path === use.name ? referenceText(use) : `${referenceText(use)}:${use.path}`;
+  return use.path === use.name
+    ? referenceText(use)
+    : `${referenceText(use)}:${isMisleading(use) ? "./" : ""}${use.path}`;
 }
 
 /** The variable that has the real path of the files. */
@@ -130,7 +143,7 @@ export function assertUsesApart(uses: readonly DataUse[]): void {
     const other = uses.slice(0, index).find((earlier) => collide(earlier, use));
     if (other === undefined) continue;
     throw invalid(
-      `the data sets ${dataUseText(other)} and ${dataUseText(use)} need separate paths; give one of them another, as in ${referenceText(use)}:other.`,
+      `the data sets ${dataUseText(other)} and ${dataUseText(use)} need separate paths and variables; give one of them another, as in ${referenceText(use)}:other.`,
     );
   }
 }

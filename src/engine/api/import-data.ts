@@ -53,7 +53,13 @@ export async function importData(
   });
   const { owner, scope, own, account } = actor;
   const order: ImportOrder = {
-    actor: { owner, ...(scope && { scope }), ...(own && { own }), ...(account && { account }) },
+    actor: {
+      owner,
+      ...(scope && { scope }),
+      ...(own && { own }),
+      ...(account && { account }),
+      ...(actor.task && { task: actor.task }),
+    },
     name,
     shared,
     id,

@@ -9,6 +9,7 @@ import {
 } from "../../core/data/data-set.ts";
 import { keepersWanted } from "../../core/data/keepers.ts";
 import type { Manifest } from "../../core/data/manifest.ts";
+import { lineageKeys } from "../../core/data/superseded.ts";
 import type { PutState } from "../../core/data/view.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
@@ -16,12 +17,18 @@ import { type DataTree, referenceText } from "../../core/spec/data-use.ts";
 import type { PutRequest } from "../../ports/control/data-sets.ts";
 import type { Session } from "../base/session.ts";
 import type { NamedRecords } from "../named/named-records.ts";
+import type { Replica } from "../replica/replica.ts";
 import { refreshData, type ResolveDataDeps } from "../submission/resolve-data.ts";
 import type { KeeperSearch, KeeperSearchDeps } from "./keeper-search.ts";
+import { lineageOf } from "./lineage.ts";
 import { versionView } from "./views.ts";
 
 export type NewVersionDeps = KeeperSearchDeps &
-  ResolveDataDeps & { readonly session: Session; readonly namedRecords: NamedRecords };
+  ResolveDataDeps & {
+    readonly session: Session;
+    readonly replica: Replica;
+    readonly namedRecords: NamedRecords;
+  };
 
 export interface KeptFiles {
   readonly tree: DataTree;
@@ -54,6 +61,7 @@ export async function createVersion(
     ...(account !== undefined && { account }),
     createdAt: ports.clock.now(),
     createdBy: actor.owner,
+    ...(actor.task && { putBy: lineageKeys(lineageOf(deps.replica, actor.task)) }),
     keepers,
   };
   const { after } = await namedRecords.update("data-version", referenceText(fresh), (current) =>
@@ -104,7 +112,7 @@ function ownedSet(actor: Actor, name: string, set: DataSet | undefined): DataSet
   assertMayWrite(actor, name, set);
   if (set?.owner !== undefined) return set;
   const { owner, account } = actor;
-  return { last: set?.last ?? 0, owner, ...(account !== undefined && { account }) };
+  return { last: 0, ...set, owner, ...(account !== undefined && { account }) };
 }
 
 /** A higher number whose record has not arrived may yet become the newest version. */

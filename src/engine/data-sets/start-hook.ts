@@ -2,8 +2,9 @@
 
 import { runsAs } from "../../core/access/person.ts";
 import { type DataVersion, folderOf, isShared, whyClosedTo } from "../../core/data/data-set.ts";
+import { whySuperseded } from "../../core/data/superseded.ts";
+import type { TaskRecord } from "../../core/record/record.ts";
 import { referenceText } from "../../core/spec/data-use.ts";
-import type { TaskSpec } from "../../core/spec/spec.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -13,11 +14,14 @@ import type { DataTrees } from "../data-trees/trees.ts";
 import type { Prepared, StartHook } from "../execution/start-hooks.ts";
 import type { DataIndex } from "../replica/data-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
+import type { Replica } from "../replica/replica.ts";
+import { lineageOf } from "./lineage.ts";
 
 interface DataGateDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly replica: Replica;
   readonly named: NamedIndex;
   readonly dataIndex: DataIndex;
   readonly dataTrees: DataTrees;
@@ -59,9 +63,8 @@ export function createDataGate(deps: DataGateDeps): DataGate {
   return {
     ...queue,
     startHook({ task }) {
-      const { spec } = task.working.decided;
-      if (spec.data === undefined) return undefined;
-      return prepare(deps, spec, admit).catch((error: unknown) => {
+      if (task.working.decided.spec.data === undefined) return undefined;
+      return prepare(deps, task.working, admit).catch((error: unknown) => {
         return { kind: "unprepared", cause: "unprepared", text: errorMessage(error) };
       });
     },
@@ -69,16 +72,20 @@ export function createDataGate(deps: DataGateDeps): DataGate {
 }
 
 async function prepare(
-  { named, dataIndex, dataTrees }: DataGateDeps,
-  spec: TaskSpec,
+  { replica, named, dataIndex, dataTrees }: DataGateDeps,
+  record: TaskRecord,
   admit: (version: DataVersion) => Promise<void>,
 ): Promise<Prepared> {
+  const { spec } = record.decided;
+  const lineage = [record, ...lineageOf(replica, spec.member?.group)];
   for (const use of spec.data ?? []) {
     if (dataIndex.isGone(use))
       return { kind: "failed", reason: `its data set ${referenceText(use)} was removed.` };
     const version = dataIndex.find(use);
     if (version === undefined) return { kind: "incomplete" };
-    const reason = whyClosedTo(runsAs(spec), named.get("data-set", use.name), version);
+    const reason =
+      whyClosedTo(runsAs(spec), named.get("data-set", use.name), version) ??
+      whySuperseded(use, dataIndex.versionsOf(use.name), lineage);
     if (reason !== undefined) return { kind: "failed", reason };
     await dataTrees.checkIfSuspect(version.tree);
     if (!dataTrees.use(version.tree)) return { kind: "unstarted" };

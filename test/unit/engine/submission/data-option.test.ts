@@ -233,6 +233,41 @@ it("gives each run of a schedule the newest version", async () => {
   expect((await at((control) => control.schedule("job"))).task.data).toEqual(["dogs"]);
 });
 
+it("fails a task that would read an older version than a task before it has put", async () => {
+  const { apply, at, submit, job, ended, members, script, started, retryWith } = await start();
+  script["publish"] = { runMs: 5_000 };
+  const putBy = ({ id }, text) =>
+    at((control) => putData(control, "cats", { text }, { actor: { owner: "test", task: id } }));
+  await apply(
+    "flow",
+    'steps.a = { command = "publish", data = ["cats"] }\nsteps.b = { command = "read", needs = ["a"], data = ["cats"] }',
+  );
+  const run = await submit({ type: "flow" });
+  await started("publish");
+  const [first] = await members(run);
+  const after = [{ task: first.id, on: "success" }];
+  const [dependent, exact] = [
+    await job("next", { after, ...using("cats") }),
+    await job("exact", { after, ...using("cats@1") }),
+  ];
+  const unrelated = await job("other", { notBefore: 1, ...using("cats") });
+  await putBy(first, "new");
+  const failed = { state: "ERROR", reason: expect.stringMatching(/cats@1.* has put cats@2/) };
+  expect(await ended(dependent)).toMatchObject(failed);
+  expect(await ended(exact)).toMatchObject({ state: "SUCCESS" });
+  expect(await ended(unrelated)).toMatchObject({ state: "SUCCESS" });
+  await ended(run);
+  expect(await members(run)).toMatchObject([{ state: "SUCCESS" }, failed]);
+  expect(await ended(await retryWith(run, { edit: using("cats") }))).toMatchObject({
+    state: "SUCCESS",
+  });
+});
+
+it.each(["cats:1", "cats:v3", "cats:latest"])("refuses %s, which looks like a version", (text) => {
+  expect(() => using(text)).toThrow(/names a path/);
+  expect(using(text.replace(":", ":./")).data).toHaveLength(1);
+});
+
 it("keeps the versions that a schedule needs through its type or a step", async () => {
   const { apply, at, put } = await start();
   await apply("job", reader);
