@@ -56,18 +56,24 @@ const DataSet = Type.Object(
 
 const missingBytes = Type.Integer();
 
+// It has a title because openapi-python-client fails on an unnamed object in a union's variant.
+const WantedFiles = Type.Object(
+  {
+    ranges: Type.Array(Type.Array(Type.Integer(), { minItems: 2, maxItems: 2 }), {
+      description: "The next files to send, as indexes of the manifest. An end is exclusive.",
+    }),
+    offset: Type.Integer({ description: "The bytes that the node has of the first of them." }),
+  },
+  { title: "WantedFiles" },
+);
+
 /** Mirrors `PutState` in core. */
 const PutState = Type.Union(
   [
     Type.Object({ state: Type.Literal("preparing") }),
     Type.Object({
       state: Type.Literal("sending"),
-      wanted: Type.Object({
-        ranges: Type.Array(Type.Array(Type.Integer(), { minItems: 2, maxItems: 2 }), {
-          description: "The next files to send, as indexes of the manifest. An end is exclusive.",
-        }),
-        offset: Type.Integer({ description: "The bytes that the node has of the first of them." }),
-      }),
+      wanted: WantedFiles,
       missingBytes,
     }),
     Type.Object({ state: Type.Literal("copying"), node: Type.String(), missingBytes }),
