@@ -4,7 +4,7 @@ from dataclasses import dataclass, field
 
 # Each file's text by its path. An empty directory ends with "/", and a program with "*".
 # A `.git` is its commits, newest first. Logs are left out, and `.~task-ID~` is `.~task~`.
-Tree = dict[str, str]
+type Tree = dict[str, str]
 
 
 @dataclass

@@ -5,11 +5,11 @@ import os
 import re
 import shlex
 import subprocess
+import tomllib
 from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
-import tomllib
 
 from blanket_client import BlanketError, Executor
 from file_scenarios import SCENARIOS

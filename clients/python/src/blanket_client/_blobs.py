@@ -6,6 +6,7 @@ import tempfile
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from itertools import batched
 
 from ._connection import Node
 from ._errors import BlanketError
@@ -79,10 +80,8 @@ def timeout_for(blobs: Iterable[Blob]) -> float:
 
 def send_missing(node: Node, blobs: Iterable[Blob]) -> None:
     by_hash = {blob.sha256: blob for blob in blobs}
-    hashes = list(by_hash)
-    for start in range(0, len(hashes), HASHES_PER_REQUEST):
-        some = hashes[start : start + HASHES_PER_REQUEST]
-        answer = ask(node, "POST", "/blob/missing", {"blobs": some})
+    for some in batched(by_hash, HASHES_PER_REQUEST, strict=False):
+        answer = ask(node, "POST", "/blob/missing", {"blobs": list(some)})
         for sha256 in answer["missing"]:
             blob, limit = by_hash[sha256], answer["bytesMax"]
             if blob.size > limit:

@@ -1,7 +1,5 @@
 """Submitting and finding tasks, and keeping data sets."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import time
@@ -9,7 +7,7 @@ import uuid
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any, Unpack
 
 from ._blobs import Blob, send_missing, timeout_for
 from ._connection import Node
@@ -26,9 +24,6 @@ from ._type_file import explain_bare_name, is_path, read_keys, read_type_file
 from ._uploads import UPLOADS_MAX, Files, LocalPath, Upload, sources_of, uploads_of, warnings_of
 from ._versions import NOTHING_SENT, sent_of
 from ._windows import with_slashes
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 
 @dataclass(frozen=True)

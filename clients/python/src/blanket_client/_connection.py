@@ -113,7 +113,7 @@ class SshConnection(HTTPConnection):
 
 def _start_ssh(
     command: str, words: list[str], sock: socket.socket, stderr: IO[bytes]
-) -> "subprocess.Popen[bytes]":
+) -> subprocess.Popen[bytes]:
     """Takes over `sock`. ssh survives Ctrl-C, because tasks may still have to be cancelled."""
     if sys.platform != "win32":
         with sock:

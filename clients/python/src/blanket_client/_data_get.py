@@ -88,11 +88,8 @@ def _cannot_save(path: object, why: object) -> BlanketError:
 
 
 def _hash_of(path: Path) -> str:
-    digest = hashlib.sha256()
     with open(path, "rb") as file:
-        while chunk := file.read(CHUNK_BYTES):
-            digest.update(chunk)
-    return digest.hexdigest()
+        return hashlib.file_digest(file, "sha256").hexdigest()
 
 
 def _look_at(path: Path) -> os.stat_result | None:

@@ -116,7 +116,7 @@ def _line_of(entry: Entry, sha256: str) -> str:
 def put_files(cluster: Cluster, route: str, entries: Sequence[Entry], shared: bool) -> Json:
     """Returns the state `done`. `route` is that of the data set."""
     hashes = [blob_of(entry.read).sha256 for entry in entries]
-    text = MANIFEST_HEADER + "".join(map(_line_of, entries, hashes))
+    text = MANIFEST_HEADER + "".join(map(_line_of, entries, hashes, strict=True))
     packed = gzip.compress(text.encode(), mtime=0)
     manifest = blob_of(lambda: [packed])
     body = {"manifest": manifest.sha256, "shared": shared}

@@ -16,7 +16,8 @@ from collections.abc import Callable, Iterable
 from concurrent.futures import CancelledError, Future
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, TypeVar
+from itertools import batched
+from typing import Any
 
 from ._client import Client, Submission
 from ._echo import Echo
@@ -25,8 +26,6 @@ from ._http import PATIENCE_SECONDS, PAUSE_SECONDS, Response, is_outage, patienc
 from ._results import fetch_result, value_of
 from ._task import Task
 from ._versions import NOTHING_SENT, Sent
-
-T = TypeVar("T")
 
 EVENTS = "/events?types=task:created,task:changed,task:ended,task:removed"
 # A list of submissions may have 512 KiB, and one submission 48 KiB.
@@ -39,7 +38,7 @@ UNSTARTED = ["SCHEDULED", "BLOCKED", "WAITING", "PAUSED"]
 AWAY_SECONDS_MAX = {"rerun": 2.0, "skip": PATIENCE_SECONDS, "hold": math.inf}
 
 
-class TaskFuture(Future[T]):
+class TaskFuture[T](Future[T]):
     """What `Executor.submit` returns."""
 
     def __init__(self) -> None:
@@ -421,8 +420,8 @@ class Dispatcher:
         jobs = [job for job in self._sent.values() if job.family in self._withdrawn]
         self._withdrawn = {job.family for job in jobs}
         singles = [job.id for job in jobs if 0 in job.futures and not job.futures[0].running()]
-        for start in range(0, len(singles), CANCELS_PER_REQUEST):
-            _cancel_unstarted(self._client, ids=singles[start : start + CANCELS_PER_REQUEST])
+        for ids in batched(singles, CANCELS_PER_REQUEST, strict=False):
+            _cancel_unstarted(self._client, ids=list(ids))
         for group in self._client.tasks(ids=[job.id for job in jobs if job.only]):
             if not group.ended and (group.state == "PAUSED" or group.fields["group"]["waiting"]):
                 _wind_down(self._client, group)

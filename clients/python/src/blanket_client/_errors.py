@@ -1,7 +1,7 @@
 import logging
 from typing import Any
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 log = logging.getLogger("blanket_client")
 

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import atexit
 import concurrent.futures
 import itertools
@@ -13,7 +11,7 @@ from concurrent.futures import CancelledError, Future
 from dataclasses import dataclass
 from functools import partial
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
+from typing import Any, Unpack
 
 from ._calls import with_chunks, with_function
 from ._client import Client, Submission
@@ -22,12 +20,6 @@ from ._options import CallOptions, OnLost, fields_of
 from ._pickles import Series
 from ._template import Requirements, Template
 from ._uploads import Files, LocalPath
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 # Iterating over these runs no code that could change an earlier item.
 INERT = (list, tuple, range, itertools.repeat, itertools.product)
@@ -82,7 +74,9 @@ class Executor(concurrent.futures.Executor):
         self._dispatcher = Dispatcher(client, max_workers, follow)
         atexit.register(self._at_exit)
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> TaskFuture[T]:
+    def submit[**P, T](
+        self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs
+    ) -> TaskFuture[T]:
         self._check_open()
         self._template.refresh()
         return self._submit(partial(fn, *args, **kwargs))
@@ -92,7 +86,7 @@ class Executor(concurrent.futures.Executor):
         # The cluster keeps such a call, because this program may never take its result.
         return submission.adding(PICKLED_DETACHED="1") if self._is_detached else submission
 
-    def _submit(self, call: Callable[[], T]) -> TaskFuture[T]:
+    def _submit[T](self, call: Callable[[], T]) -> TaskFuture[T]:
         future: TaskFuture[T] = TaskFuture()
         try:
             submission = self._submission(call)
@@ -108,7 +102,7 @@ class Executor(concurrent.futures.Executor):
         self._add(job)
         return future
 
-    def map(
+    def map[T](
         self,
         fn: Callable[..., T],
         *iterables: Iterable[Any],

@@ -10,14 +10,12 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from contextvars import ContextVar
 from http.client import HTTPException, HTTPResponse
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlencode
 
 from ._connection import Node, SshConnection
 from ._errors import BlanketError, Json, log, refusal
 from ._settings import Settings
-
-T = TypeVar("T")
 
 TIMEOUT_SECONDS = 30.0
 # An idle stream sends something every 15 seconds.
@@ -135,7 +133,7 @@ def request(
         if raw.status >= 300:
             try:
                 raise refusal(json.loads(response.read()))
-            except (ValueError, KeyError, TypeError):
+            except ValueError, KeyError, TypeError:
                 raise unreachable(node, f"the response is {raw.status} {raw.reason}") from None
         node.has_answered = True
         yield response
@@ -189,7 +187,7 @@ class Cluster:
     def patience(self) -> float:
         return _patience.get(self._patience)
 
-    def through(self, use: Callable[[Node], T], is_repeatable: bool = True) -> T:
+    def through[T](self, use: Callable[[Node], T], is_repeatable: bool = True) -> T:
         """Calls `use` again if its node fails, unless it may have arrived and is unsafe to repeat."""
         deadline, position = math.inf, None
         while True:

@@ -14,7 +14,7 @@ NAME = "blanket.items.csv"
 FORMULA_START = re.compile(r"[\s\ufeff]*[=+\-@\uff1d\uff0b\uff0d\uff20]")
 SIGNED_NUMBER = re.compile(r"\s*[+-](?:(?:\d[\d.,]*|\.\d+)(?:[eE][+-]?\d+)?%?)?\s*", re.ASCII)
 
-Folder = tuple[str, ...]
+type Folder = tuple[str, ...]
 
 
 def save_items_table(session: Session, group: str, root: Path) -> list[Path]:

@@ -11,7 +11,7 @@ from ._errors import BlanketError, Json
 from ._http import PAUSE_SECONDS, Cluster, with_query
 
 # A stream's name, with its next bytes or with the number of bytes that were cut.
-Piece = tuple[str, bytes | int]
+type Piece = tuple[str, bytes | int]
 
 STREAMS = ("stdout", "stderr")
 

@@ -1,7 +1,5 @@
 """The options of a task, as keyword arguments."""
 
-from __future__ import annotations
-
 import difflib
 import numbers
 import os
@@ -19,10 +17,10 @@ from ._task import Task
 from ._uploads import LocalPath
 from ._windows import with_slashes
 
-Duration = float | str | timedelta
-Time = float | str | datetime
-Dependencies = Task | str | Sequence[Task | str]
-OnLost = Literal["skip", "hold", "rerun"]
+type Duration = float | str | timedelta
+type Time = float | str | datetime
+type Dependencies = Task | str | Sequence[Task | str]
+type OnLost = Literal["skip", "hold", "rerun"]
 
 LIMITS = "cpu fsize core data stack rss memlock as sigpending msgqueue nice rtprio nofile nproc"
 _umask_lock = threading.Lock()

@@ -112,7 +112,7 @@ class Record:
     def _describe(self, path: str) -> Json | None:
         try:
             seen = os.lstat(self._root / path)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
         if stat.S_ISDIR(seen.st_mode):
             return None

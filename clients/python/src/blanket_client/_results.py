@@ -12,7 +12,7 @@ from ._runner import RESULT_FILE, RESULT_NAME, THREADS_NAME
 from ._session import Session, has_ended
 from ._unpickle import VERSION, Unpickler
 
-Trust = bool | str | Collection[str]
+type Trust = bool | str | Collection[str]
 
 
 def fetch_result(session: Session, task: Json) -> bytes | None:

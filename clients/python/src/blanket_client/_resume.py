@@ -4,15 +4,14 @@ import io
 import json
 from collections.abc import Callable, Generator
 from contextlib import closing, suppress
-from typing import Any, TypeVar
+from typing import Any
 
 from ._connection import Node
 from ._errors import BlanketError, Json
 from ._http import TIMEOUT_SECONDS, Cluster, Response, request, unreachable, with_query
 from ._logs import refuse_losses
 
-T = TypeVar("T")
-Chunks = Generator[bytes, None, None]
+type Chunks = Generator[bytes]
 
 # A break loses at most this much of what has arrived.
 READ_BYTES = 64 << 10
@@ -48,7 +47,7 @@ def fetch_file(cluster: Cluster, id: str, path: str) -> bytes:
     return cluster.through(use)
 
 
-def fetch_tarball(cluster: Cluster, path: str, query: Json, unpack: Callable[[Any], T]) -> T:
+def fetch_tarball[T](cluster: Cluster, path: str, query: Json, unpack: Callable[[Any], T]) -> T:
     """`unpack` must verify gzip's checksum, which shows whether the pieces are of one version."""
     with closing(_Tarball(cluster, path, query)) as tarball:
         try:

@@ -163,7 +163,7 @@ def describe(error: BaseException) -> "tuple[str, bytes]":
     advice = advice_for(error)
     text = traceback.format_exc() + advice
     if advice:
-        vars(error).setdefault("__notes__", []).append(advice.strip())
+        error.add_note(advice.strip())
     for name in [name for name, value in vars(error).items() if not travels(value)]:
         text += f"The exception's attribute {name} cannot be pickled, and is None.\n"
         vars(error)[name] = None

@@ -18,7 +18,7 @@ from ._ignore import Rule, has_negation_in, is_ignored, last_match, parse_rules
 from ._settings import read_text
 
 # "pattern" is one in `.blanketignore`, and "wanted" a path that `!` there brings back.
-Verdict = Literal["pattern", "repository", "dotenv", "ignored", "sent", "wanted"]
+type Verdict = Literal["pattern", "repository", "dotenv", "ignored", "sent", "wanted"]
 NAMED_MAX = 5
 # They would name another repository than the one that the directory is in.
 HOOK_VARIABLES = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE")
@@ -35,7 +35,7 @@ class ByGit(NamedTuple):
     rules: Sequence[Rule] | None = None
 
 
-Ignored = Literal["nothing", "everything", "if-repository"] | ByGit
+type Ignored = Literal["nothing", "everything", "if-repository"] | ByGit
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,7 @@ class Scope:
     ignored: Ignored
     is_tracked: Callable[[str], bool] = lambda _: False
 
-    def enter(self, directory: Path, prefix: str, has_git: bool, verdict: Verdict) -> "Scope":
+    def enter(self, directory: Path, prefix: str, has_git: bool, verdict: Verdict) -> Scope:
         is_top = has_git or not prefix
         rules, ignored = self.rules, self.ignored
         if (file := directory / ".blanketignore").exists():

@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import partial
+from itertools import batched
 from typing import Any
 from urllib.parse import quote, unquote
 
@@ -63,8 +64,8 @@ class Session:
         if ids is None:
             yield from self._pages(query)
             return
-        for start in range(0, len(ids), IDS_PER_REQUEST):
-            yield from self._pages(query | {"ids": ids[start : start + IDS_PER_REQUEST]})
+        for some in batched(ids, IDS_PER_REQUEST, strict=False):
+            yield from self._pages(query | {"ids": list(some)})
 
     def _pages(self, query: Json) -> Iterator[Json]:
         def page(cursor: str | None, node: Node) -> tuple[list[Json], str]:

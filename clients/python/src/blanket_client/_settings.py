@@ -3,7 +3,7 @@
 import json
 import os
 import re
-import sys
+import tomllib
 from contextlib import suppress
 from dataclasses import dataclass, field
 from ipaddress import ip_address, ip_network
@@ -185,11 +185,4 @@ def _is_ours(path: Path) -> bool:
 
 
 def _read_toml(path: Path) -> Json:
-    text = read_text(path, "CONFIG_INVALID")
-    if sys.version_info >= (3, 11):
-        import tomllib
-
-        return tomllib.loads(text)
-    # Python 3.10 has no TOML parser, and only two simple keys matter.
-    top = re.split(r"(?m)^\s*\[", text)[0]
-    return dict(re.findall(r"""(?m)^\s*["']?(http|tls_cert)["']?\s*=\s*["']*([^"'\s#]+)""", top))
+    return tomllib.loads(read_text(path, "CONFIG_INVALID"))

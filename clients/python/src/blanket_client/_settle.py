@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 # By absolute path, the state of each file when it was first seen.
-LocalFiles = Mapping[str, os.stat_result]
+type LocalFiles = Mapping[str, os.stat_result]
 
 # tmpfs, ramfs and hugetlbfs never clean a page. The numbers are from statfs(2).
 IN_MEMORY = {0x01021994, 0x858458F6, 0x958458F6}
@@ -43,7 +43,7 @@ class Disks:
         """Whether any write from now on changes the times. Syncs the files if that is cheap."""
         try:
             return self._settle(files)
-        except (OSError, ValueError, subprocess.CalledProcessError):
+        except OSError, ValueError, subprocess.CalledProcessError:
             return False
 
     def _settle(self, files: LocalFiles) -> bool:

@@ -1,7 +1,5 @@
 """What can be done with a task."""
 
-from __future__ import annotations
-
 import hashlib
 import math
 import os
@@ -33,7 +31,7 @@ from ._type_file import check_related, is_path, is_workflow, read_type_file, war
 from ._uploads import LocalPath
 from ._versions import NOTHING_SENT, Sent
 
-Stream = Literal["both", "stdout", "stderr"]
+type Stream = Literal["both", "stdout", "stderr"]
 
 # Half of the timeout of a request.
 LONG_POLL_SECONDS = 15
@@ -205,8 +203,7 @@ class Task(Identified):
         the end. `exclude` has patterns to leave out, such as ".venv".
         """
         root = Path(directory)
-        # Python 3.10 does not read the Z.
-        created = datetime.fromisoformat(self.fields["createdAt"].replace("Z", "+00:00"))
+        created = datetime.fromisoformat(self.fields["createdAt"])
         download = Download(
             root.resolve(),
             Record(root),

@@ -32,7 +32,7 @@ from ._uploads import Files, LocalPath, Upload, sources_of, uploads_of, warnings
 from ._versions import NOTHING_SENT, sent_of
 from ._windows import with_slashes
 
-Requirements = Sequence[str] | LocalPath
+type Requirements = Sequence[str] | LocalPath
 
 HOME = '"$BLANKET_APP_TASK_RESULTS_DIRECTORY"'
 RUNNER_FILE = "blanket.runner.zip"
@@ -133,7 +133,7 @@ class Template:
                 path = os.path.join(upload.local, entry.path) if entry.path else upload.local
                 try:
                     now = os.stat(path, follow_symlinks=not entry.target)
-                except (FileNotFoundError, NotADirectoryError):
+                except FileNotFoundError, NotADirectoryError:
                     yield path
                     continue
                 if _stamp(now) != _stamp(entry.seen):

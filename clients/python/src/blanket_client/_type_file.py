@@ -1,11 +1,11 @@
 """Turns a type's file and its included files into uploads, as `blanket submit ./flow.toml` does."""
 
 import glob
-import importlib
 import json
 import os
 import posixpath
 import re
+import tomllib
 from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path
@@ -68,7 +68,7 @@ def read_keys(path: LocalPath) -> Json | None:
     try:
         return _parse(file, read_text(file, "TYPE_INVALID"))
     except BlanketError:
-        # The node reports bad syntax, and Python 3.10 may have no parser.
+        # The node reports bad syntax.
         return None
 
 
@@ -108,14 +108,10 @@ def _is_pair(pair: Any) -> bool:
 
 
 def _parse(file: Path, text: str) -> Json:
-    for name in ("tomllib", "tomli"):
-        try:
-            return dict(importlib.import_module(name).loads(text))
-        except ImportError:
-            continue
-        except ValueError as error:
-            raise _invalid(file, f"{error}; fix that, {USE_CLI}") from None
-    raise _invalid(file, f"Python 3.10 cannot read files_to_include; install tomli, {USE_CLI}")
+    try:
+        return tomllib.loads(text)
+    except tomllib.TOMLDecodeError as error:
+        raise _invalid(file, f"{error}; fix that, {USE_CLI}") from None
 
 
 def _matches(file: Path, pattern: str, destination: str) -> Iterator[tuple[str, str]]:

@@ -26,11 +26,11 @@ from ._selection import LeftOut, Scope, Verdict, left_out_text, top_scope
 from ._settle import Disks
 from ._windows import check_line_endings, mode_of, with_slashes
 
-LocalPath = str | os.PathLike[str]
+type LocalPath = str | os.PathLike[str]
 # A mapping leads from the local path to the path in the task's directory.
-Files = LocalPath | Iterable[LocalPath] | Mapping[Any, LocalPath]
+type Files = LocalPath | Iterable[LocalPath] | Mapping[Any, LocalPath]
 # A local path and its destination.
-Source = tuple[str, str]
+type Source = tuple[str, str]
 
 RESERVED = {"blanket.progress", "blanket.order"} | {
     f"blanket.{stream}.{kind}" for stream in ("stdout", "stderr") for kind in ("log", "hole")
@@ -75,7 +75,7 @@ class Entry:
 
 
 # The entries of each part of a tree.
-Split = list[list[Entry]]
+type Split = list[list[Entry]]
 
 
 @dataclass(frozen=True)
@@ -96,7 +96,7 @@ class Upload:
     def is_dated(self) -> bool:
         return self.modified_at is not None or self.times is not None
 
-    def undated(self) -> "Upload":
+    def undated(self) -> Upload:
         return replace(self, modified_at=None, times=None)
 
     def to_json(self) -> Json:

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ._git import comparable_hash
-from ._http import CHUNK_BYTES
 from ._links import read_link
 from ._uploads import Entry, Upload
 from ._windows import mode_of
@@ -79,15 +78,12 @@ def version_at(path: Path) -> Version | None:
     try:
         entry = Entry("", path.lstat())
         if stat.S_ISREG(entry.seen.st_mode):
-            digest = hashlib.sha256()
             with open(path, "rb") as file:
-                while chunk := file.read(CHUNK_BYTES):
-                    digest.update(chunk)
-            entry.sha256 = digest.hexdigest()
+                entry.sha256 = hashlib.file_digest(file, "sha256").hexdigest()
             entry.file_mode = mode_of(str(path), entry.seen)
         else:
             entry.target = read_link(path) or ""
-    except (FileNotFoundError, NotADirectoryError, PermissionError):
+    except FileNotFoundError, NotADirectoryError, PermissionError:
         return None
     return _version_of(entry, path)
 
@@ -117,7 +113,7 @@ def edited_at(path: Path) -> int | None:
     """
     try:
         seen = os.lstat(path)
-    except (FileNotFoundError, NotADirectoryError, PermissionError):
+    except FileNotFoundError, NotADirectoryError, PermissionError:
         return None
     at, rest_ns = divmod(seen.st_mtime_ns, MS_NS)
     was_set = rest_ns <= ROUNDING_NS and seen.st_mtime_ns != seen.st_ctime_ns
