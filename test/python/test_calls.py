@@ -50,6 +50,34 @@ with Executor() as pool:
     assert run_script(script) == "True\n"
 
 
+def test_lazy_imports_and_annotations_travel():
+    script = """
+import dataclasses, threading, typing
+from blanket_client import Executor
+lazy import json
+lazy from fractions import Fraction
+
+if typing.TYPE_CHECKING:
+    from absent import Table
+
+cannot_be_pickled = threading.Lock()
+
+@dataclasses.dataclass
+class Tree:
+    label: str
+    child: Tree | None = None
+
+def grow(tree: Tree, table: Table | None = None) -> Tree:
+    return Tree(json.dumps(str(Fraction(2, 4))), tree)
+
+with Executor() as pool:
+    print(pool.submit(grow, Tree("leaf")).result() == Tree('"1/2"', Tree("leaf")))
+Table = int
+print(grow.__annotations__["table"])
+"""
+    assert run_script(script) == "True\nint | None\n"
+
+
 @pytest.mark.parametrize("options", [{"modules": ["edited"]}, {"files": ["."]}])
 def test_a_call_runs_the_modules_as_they_are_now(options, monkeypatch):
     write({"edited/__init__.py": "", "edited/part.py": "VALUE = 1"})

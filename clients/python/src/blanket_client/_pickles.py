@@ -4,18 +4,18 @@ One pickler dumps each large object and then the call, which refers to them thro
 memo. So objects that are identical here are identical on the node. Equal pieces have equal hashes.
 """
 
-from __future__ import annotations
-
 import dis
 import functools
 import io
 import itertools
 import marshal
+import operator
 import pickle
 import sys
+from annotationlib import Format, ForwardRef, get_annotations
 from collections import ChainMap, Counter
-from collections.abc import Container, Iterable
-from contextlib import suppress
+from collections.abc import Container, Iterable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path, WindowsPath
 from types import CodeType, FunctionType, MethodType, SimpleNamespace
@@ -37,7 +37,7 @@ CHILDREN_MAX = 100
 OBJECTS_MAX = 64
 PICKLE_METHODS = ("__reduce_ex__", "__reduce__", "__getstate__")
 
-Piece = bytes | Blob
+type Piece = bytes | Blob
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,10 +92,21 @@ class Series:
         return Pickled(tuple(stream.segments), tuple(stream.buffers))
 
 
+def _without_scope(reference: ForwardRef) -> Any:
+    """A dataclass's field of a type that is defined later refers to all of the script's globals."""
+    rebuild = functools.partial(
+        ForwardRef, module=reference.__forward_module__, is_class=reference.__forward_is_class__
+    )
+    return rebuild, (reference.__forward_arg__,)
+
+
 class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
-    # cloudpickle drops the file names of code, but a traceback needs them.
     dispatch_table = ChainMap(
-        {CodeType: lambda code: (marshal.loads, (marshal.dumps(code),))},
+        {
+            # cloudpickle drops the file names of code, but a traceback needs them.
+            CodeType: lambda code: (marshal.loads, (marshal.dumps(code),)),
+            ForwardRef: _without_scope,
+        },
         cloudpickle.Pickler.dispatch_table,
     )
 
@@ -108,6 +119,9 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         # Linux cannot create a WindowsPath.
         if type(value) is WindowsPath:
             return Path, (value.as_posix(),)
+        # A `lazy import` that the script has not used yet is only a placeholder in its globals.
+        if type(value).__name__ == "lazy_import":
+            return operator.getitem, ([value.resolve()], 0)
         if issubclass(type(value), type):
             own_classes.add(value)
         elif type(value).__name__ == "memmap" and getattr(value, "mode", "") in ("r+", "w+"):
@@ -119,7 +133,24 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
                 # It would be pickled as its name, which the node cannot import.
                 if isinstance(value, functools._lru_cache_wrapper):
                     return functools.lru_cache(**value.cache_parameters()), (value.__wrapped__,)
-        return super().reducer_override(value)
+        try:
+            return super().reducer_override(value)
+        except NameError:
+            if not isinstance(value, FunctionType):
+                raise
+            with _annotations_as_text(value):
+                return super().reducer_override(value)
+
+
+@contextmanager
+def _annotations_as_text(function: FunctionType) -> Iterator[None]:
+    """cloudpickle evaluates annotations, but they may have names that only a type checker knows."""
+    annotate = function.__annotate__
+    function.__annotations__ = get_annotations(function, format=Format.STRING)
+    try:
+        yield
+    finally:
+        function.__annotate__ = annotate
 
 
 def _read_only_copy(memmap: Any) -> Any:
