@@ -8,7 +8,9 @@ import inspect
 import os
 import re
 import sys
+import time
 import unittest
+import uuid
 import warnings
 from pathlib import Path
 
@@ -31,19 +33,17 @@ SLOW = {
     "test_deadlock_with_generator",
     "test_error_capture",
     "test_hang_issue12364",
+    "test_map_buffersize",
+    "test_map_buffersize_on_multiple_iterables",
     "test_multiple_generator_call_separated",
     "test_nested_backend_context_manager",
     "test_parallel_as_context_manager",
     "test_parallel_pretty_print",
     # These fail if a busy machine delays a task by a few seconds.
-    "test_first_completed",
-    "test_first_exception",
-    "test_first_exception_some_already_complete",
     "test_map_timeout",
     "test_multiple_generator_call_separated_gc",
     "test_parallel_with_interactively_defined_functions",
     "test_parallel_with_unpicklable_functions_in_args",
-    "test_timeout",
 }
 SKIPPED = () if os.environ.get("BLANKET_SUITES") == "all" else SLOW
 
@@ -56,7 +56,7 @@ def skip_if_slow(name):
 
 
 # Many builds of Python leave their tests out, so these come from Debian.
-CPYTHON_TESTS = TOOLS / f"cpython/usr/lib/python3.{sys.version_info.minor}/test"
+CPYTHON_TESTS = TOOLS / "cpython"
 # Three tests run a script that imports the executor from concurrent.futures.
 CPYTHON_PRELUDE = f"""
 import blanket_client, cloudpickle, concurrent.futures, functools, test
@@ -66,44 +66,62 @@ cloudpickle.register_pickle_by_value(test.test_concurrent_futures)
 concurrent.futures.Executor = functools.partial(blanket_client.Executor, follow=True)
 """
 
-try:
-    importlib.import_module("test").__path__.insert(0, str(CPYTHON_TESTS))
-    from test import test_concurrent_futures as cpython
-    from test.test_concurrent_futures import (
-        AsCompletedTests,
-        ExecutorShutdownTest,
-        ExecutorTest,
-        WaitTests,
-    )
-except ImportError:
+
+class FileEvent:
+    """The suite's calls wait for events. A file carries one to the nodes, on this machine."""
+
+    def __init__(self):
+        self._path = Path(f"event-{uuid.uuid4()}").absolute()
+
+    def set(self):
+        self._path.touch()
+
+    def wait(self):
+        while not self._path.exists():
+            time.sleep(0.05)
+
+
+if not (CPYTHON_TESTS / "test_concurrent_futures").exists():
 
     def test_cpython():
         report = pytest.fail if os.environ.get("CI") == "true" else pytest.skip
-        report("CPython's tests need Python 3.11, and `sh scripts/test-tools.sh cpython`")
+        report("CPython's tests need `sh scripts/test-tools.sh cpython`")
 else:
+    importlib.import_module("test").__path__.insert(0, str(CPYTHON_TESTS))
+    from test import test_concurrent_futures as cpython
+    from test.test_concurrent_futures import executor, test_as_completed, test_shutdown, test_wait
 
     class TestCPython(
-        ExecutorTest, WaitTests, AsCompletedTests, ExecutorShutdownTest, unittest.TestCase
+        executor.ExecutorTest,
+        test_wait.WaitTests,
+        test_as_completed.AsCompletedTests,
+        test_shutdown.ExecutorShutdownTest,
+        unittest.TestCase,
     ):
         executor_type = Executor
         worker_count = 5
+        create_event = FileEvent
 
         @pytest.fixture(autouse=True)
         def with_executor(self, client, monkeypatch):
             skip_if_slow(self._testMethodName)
-            run = cpython.assert_python_ok
+            run = test_shutdown.assert_python_ok
 
             def run_script(flag, script):
                 code, out, err = run(flag, CPYTHON_PRELUDE + script)
                 # `follow` begins each line with the task's id.
                 return code, re.sub(rb"^\[\w{8}\] ", b"", out), err
 
-            monkeypatch.setattr(cpython, "assert_python_ok", run_script)
-            cloudpickle.register_pickle_by_value(cpython)
+            monkeypatch.setattr(test_shutdown, "assert_python_ok", run_script)
+            # The nodes have neither the suite nor this file.
+            modules = [cpython, sys.modules[__name__]]
+            for module in modules:
+                cloudpickle.register_pickle_by_value(module)
             self.executor = Executor(self.worker_count)
             yield
             self.executor.terminate()
-            cloudpickle.unregister_pickle_by_value(cpython)
+            for module in modules:
+                cloudpickle.unregister_pickle_by_value(module)
 
         def test_cancel_futures(self):
             """CPython assumes that a call starts within the milliseconds that 50 submits take."""

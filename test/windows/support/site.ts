@@ -29,7 +29,8 @@ export const useSsh = String.raw`set BLANKET_SSH=node "C:\my tools\ssh-relay.cjs
 export function useSite(): () => Site {
   needsNamespaces();
   skipUnless(process.arch === "x64", "needs an x64 machine, for Wine");
-  needs("ssh", "debootstrap", "micromamba", "python3.11");
+  // A call needs the same version of Python on the node as in Wine.
+  needs("ssh", "debootstrap", "micromamba", "python3.14");
   let directory: string;
   let network: Awaited<ReturnType<typeof startHostNetwork<["laptop", "otter", "badger"]>>>;
   let site: Site;
