@@ -281,13 +281,16 @@ describe("a control stream", () => {
   it("takes one write to the socket for a message, not one for each of its parts", async () => {
     const { peer, bare } = await linkedWithBare();
     await eventually("gossip is set up", () => bare.node.topic.subscribers().size === 1);
-    const writes = vi.spyOn(Socket.prototype, "write");
-    ends.push(() => writes.mockRestore());
+    // Each call of these is one system call, whereas a corked socket collects those of `write`.
+    const writes = [vi.spyOn(Socket.prototype, "_write"), vi.spyOn(Socket.prototype, "_writev")];
+    for (const spy of writes) ends.push(() => spy.mockRestore());
     for (let number = 1; number <= 20; number += 1) {
       bare.streams[0]?.send(framed(encodeFrame(sized(1_000))));
       await eventually("it is heard", () => peer.messages.length === number);
     }
-    expect(writes.mock.calls.length).toBeLessThan(30);
+    const count = writes.flatMap((spy) => spy.mock.calls).length;
+    expect(count).toBeGreaterThanOrEqual(20);
+    expect(count).toBeLessThan(30);
   });
 
   it("never gets a message over the limit to send", async () => {

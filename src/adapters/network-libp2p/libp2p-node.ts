@@ -17,7 +17,6 @@ import { dropLateControlFrames } from "./late-control-frames.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
 import { adaptHandshakes } from "./pacing/handshake-limits.ts";
-import { updateWindowRarely } from "./rare-window-updates.ts";
 import { relayIn } from "./relay/circuit-address.ts";
 import { type Circuits, createCircuits } from "./relay/circuits.ts";
 import { silentLogger } from "./silent-logger.ts";
@@ -144,7 +143,7 @@ export async function createLibp2pNode(
     },
     async openControl(connection) {
       const signal = AbortSignal.timeout(openTimeoutMs + graceMs(lagOf(listener)));
-      return updateWindowRarely(await connection.newStream(controlProtocol, { signal }));
+      return connection.newStream(controlProtocol, { signal });
     },
     openBulk: (connection, signal) => connection.newStream(bulkProtocol, { signal }),
   };
@@ -156,7 +155,7 @@ async function handleStreams(
   listener: NodeListener,
 ): Promise<void> {
   await node.handle(controlProtocol, (stream, connection) => {
-    listener.control(connection, updateWindowRarely(stream));
+    listener.control(connection, stream);
   });
   await node.handle(
     bulkProtocol,

@@ -12,7 +12,6 @@ import type { NodeId } from "../../core/ids.ts";
 import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
 import { keptKeyCrypto } from "./kept-key-crypto.ts";
 import { relayIn } from "./relay/circuit-address.ts";
-import { writeWhole } from "./whole-writes.ts";
 
 /**
  * Noise with a prologue derived from the cluster secret, so a handshake fails without the secret.
@@ -45,8 +44,7 @@ export function watchedNoise(
       const secret = direction === "secureInbound" ? secrets.active() : secrets.forAddress(address);
       const isTcp = relayIn(address) === undefined;
       try {
-        const carrier = isTcp ? writeWhole(connection) : connection;
-        const secured = await encrypterFor(secret)[direction](carrier, options);
+        const secured = await encrypterFor(secret)[direction](connection, options);
         secrets.authenticated(secured.remotePeer.toString() as NodeId, secret);
         return secured;
       } catch (error) {

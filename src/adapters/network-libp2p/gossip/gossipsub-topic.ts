@@ -8,7 +8,6 @@ import type { Libp2p } from "libp2p";
 import { envelopeBytesMax } from "../../../contract/wire/envelope.ts";
 import type { NodeId } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
-import { updateWindowRarely } from "../rare-window-updates.ts";
 import { meshDegree, type Topic, type TopicListener } from "./topic.ts";
 
 type GossipNode = Libp2p<{ identify: Identify; pubsub: GossipSub }>;
@@ -46,11 +45,6 @@ export function gossipsubTopic(name: string, listener: TopicListener) {
         copies.wasFirst();
         const shouldForward = listener.message(via.toString() as NodeId, data);
         return shouldForward ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore;
-      });
-      pubsub.addEventListener("subscription-change", ({ detail }) => {
-        for (const stream of node.getConnections(detail.peerId).flatMap(gossipStreams)) {
-          if (stream.direction === "inbound") updateWindowRarely(stream);
-        }
       });
       pubsub.subscribe(name);
     },
