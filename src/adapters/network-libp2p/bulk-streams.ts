@@ -5,7 +5,6 @@ import { pack } from "../../contract/records/message-pack.ts";
 import { frameHeader } from "../../contract/wire/framing.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { BulkHandler } from "../../ports/network.ts";
-import { createNotifier } from "./notifier.ts";
 import type { SendWindow } from "./pacing/send-window.ts";
 import { readBulk } from "./read-bulk.ts";
 
@@ -19,7 +18,10 @@ export async function askInBulk(
   window: SendWindow,
   body?: AsyncIterable<Uint8Array>,
 ): Promise<BulkAnswer> {
-  const abort = () => stream.abort(new Error("the request was aborted"));
+  function abort(): void {
+    // Aborting a closed stream would only discard the unread part of its response.
+    if (stream.status === "open") stream.abort(new Error("the request was aborted"));
+  }
   signal.addEventListener("abort", abort);
   stream.addEventListener("close", () => signal.removeEventListener("abort", abort));
   const answer = readBulk(stream);
@@ -53,22 +55,16 @@ export async function answerInBulk(
   }
 }
 
-/**
- * Avoids libp2p's `onDrain`, which always returns its first promise and so gives no backpressure.
- */
 async function pour(
   body: AsyncIterable<Uint8Array>,
   stream: Stream,
   window: SendWindow,
 ): Promise<void> {
-  const notifier = createNotifier();
-  stream.addEventListener("drain", notifier.ring);
-  stream.addEventListener("close", notifier.ring);
   for await (const bytes of body) {
     freeBuffers(bytes);
     for (let rest = bytes; rest.length > 0;) {
       rest = await window.send(rest, (part) => stream.send(part));
-      while (stream.writableNeedsDrain && stream.status === "open") await notifier.heard();
+      while (stream.writableNeedsDrain) await stream.onDrain();
     }
   }
 }

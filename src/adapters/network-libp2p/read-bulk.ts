@@ -22,17 +22,22 @@ export interface BulkReader {
  */
 export function readBulk(stream: Stream): BulkReader {
   const pieces: Uint8Array[] = [];
+  let hasPeerFinished = false;
+  /** `pieces` has got the last byte. Until then, an abort discards the stream's buffer. */
   let isComplete = false;
   const notifier = createNotifier();
 
   stream.addEventListener("message", ({ data }) => {
     if (data.byteLength > 0) pieces.push(data.subarray());
+    // A message has all of the buffer.
+    isComplete = hasPeerFinished;
     notifier.ring();
-    // Deferred, because pausing a stream from inside its own `resume` has no effect.
+    // Deferred, so that `resume` first grants a new window, and the peer sends during the read.
     queueMicrotask(pauseUnlessRead);
   });
   stream.addEventListener("remoteCloseWrite", () => {
-    isComplete = true;
+    hasPeerFinished = true;
+    isComplete = stream.readBufferLength === 0;
     notifier.ring();
   });
   stream.addEventListener("close", notifier.ring);
@@ -47,7 +52,7 @@ export function readBulk(stream: Stream): BulkReader {
       const piece = pieces.shift();
       if (piece !== undefined) return piece;
       if (stream.readStatus === "paused") resume(stream);
-      else if (isComplete && stream.readBufferLength === 0) return undefined;
+      else if (isComplete) return undefined;
       else if (stream.status !== "open") throw brokenOff();
       else await notifier.heard();
     }
@@ -75,7 +80,8 @@ export function readBulk(stream: Stream): BulkReader {
         yield piece;
       }
     } finally {
-      if (!isComplete) stream.abort(new Error("the reader stopped before the end of the stream"));
+      if (!hasPeerFinished)
+        stream.abort(new Error("the reader stopped before the end of the stream"));
     }
   }
 
