@@ -23,7 +23,6 @@ test("the arm64 archive runs a task under emulation", async () => {
   writeFileSync(node, `#!/bin/sh\nexec ${qemu} "$0.real" -r "$0.cjs" "$@"\n`, { mode: 0o755 });
 
   expect(await run("blanket", "version")).toContain("linux-arm64");
-  // msgpackr-extract has no build for arm64 with glibc, so msgpackr uses its JavaScript there.
   const addons = `import(process.argv[1] + "/koffi/index.js")
       .then((koffi) => console.log(koffi.load(null).func("int getuid()")()));`;
   expect(await run(node, "-e", addons, join(tree, "node_modules"))).toBe(userId);
