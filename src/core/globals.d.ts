@@ -10,5 +10,4 @@ declare class TextDecoder {
   decode(bytes?: Uint8Array, options?: { stream: boolean }): string;
 }
 
-declare function atob(base64: string): string;
 declare function btoa(bytes: string): string;

@@ -53,23 +53,18 @@ export function parseJoinToken(hash: Hash, word: string): JoinToken | undefined 
 }
 
 function checksumOf(hash: Hash, content: Uint8Array): Uint8Array {
-  const hex = hash(content);
-  return Uint8Array.from({ length: checksumBytes }, (_, index) =>
-    Number.parseInt(hex.slice(2 * index, 2 * index + 2), 16),
-  );
+  return Uint8Array.fromHex(hash(content).slice(0, 2 * checksumBytes));
 }
 
 /** @see RFC 4648, section 5 */
 function toBase64Url(bytes: Uint8Array): string {
-  const text = btoa(String.fromCharCode(...bytes));
-  return text.replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
+  return bytes.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
 function fromBase64Url(text: string): Uint8Array | undefined {
   if (!/^[\w-]+$/.test(text)) return undefined;
   try {
-    const bytes = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
-    return Uint8Array.from(bytes, (character) => character.charCodeAt(0));
+    return Uint8Array.fromBase64(text, { alphabet: "base64url" });
   } catch {
     return undefined;
   }

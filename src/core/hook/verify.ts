@@ -93,7 +93,7 @@ function verifyStandard(proof: string, check: Check): Verdict | undefined {
   const key = standardKey(secret);
   if (key === undefined) return undefined;
   const digest = signer.hmac(key, joined(utf8(`${id}.${seconds}.`), body));
-  const expected = `v1,${btoa(String.fromCodePoint(...digest))}`;
+  const expected = `v1,${digest.toBase64()}`;
   // A sender that is changing its secret sends a signature for each.
   const signatures = proof.split(" ").filter(({ length }) => length === expected.length);
   if (!signatures.some((each) => signer.isEqual(each, expected))) return undefined;
@@ -104,8 +104,8 @@ function verifyStandard(proof: string, check: Check): Verdict | undefined {
 }
 
 function standardKey(secret: string): Uint8Array | undefined {
-  const bytes = orUndefined(() => atob(secret.replace(/^whsec_/, "")));
-  return bytes ? Uint8Array.from(bytes, (byte) => byte.codePointAt(0) ?? 0) : undefined;
+  const key = orUndefined(() => Uint8Array.fromBase64(secret.replace(/^whsec_/, "")));
+  return key?.length ? key : undefined;
 }
 
 /** Completes "the secret NAME …", if nothing can be verified with this value. */
