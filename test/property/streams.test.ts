@@ -51,7 +51,11 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({ kind: fc.constantFrom("resize"), ...size }),
   fc.record({ kind: fc.constantFrom("end", "ping") }),
   fc.record({ kind: fc.constantFrom("exit"), exitCode: fc.nat(255), reason: text }),
-  fc.record({ kind: fc.constantFrom("error"), code: kind("STREAM_REFUSED"), message: text }),
+  fc.record({
+    kind: fc.constantFrom("error"),
+    code: fc.constantFrom("STREAM_REFUSED"),
+    message: text,
+  }),
 );
 
 test("frames round-trip under any chunking", async () => {
@@ -69,7 +73,7 @@ test("frames round-trip under any chunking", async () => {
 const fields = ["bytes", "terminal", "environment", "offset", "columns", "rows", "code", "message"];
 const oddControl = fc
   .tuple(
-    kind("open", "ready", "resize", "end", "exit", "error", "data", "constructor"),
+    fc.constantFrom("open", "ready", "resize", "end", "exit", "error", "data", "constructor"),
     fc.dictionary(fc.constantFrom(...fields), fc.jsonValue({ maxDepth: 1 }), { maxKeys: 2 }),
   )
   .map(([name, rest]) => Buffer.from(`\0${JSON.stringify({ ...rest, kind: name })}`));
