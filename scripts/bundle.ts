@@ -9,7 +9,7 @@ import { dirname, join, resolve } from "node:path";
 
 import { build, type BuildOptions, type Plugin } from "esbuild";
 
-import { logOverride, writeImage } from "./cli-image.ts";
+import { writeImage } from "./cli-image.ts";
 import { toAscii } from "./to-ascii.ts";
 
 const image = "dist/cli/modules.image";
@@ -165,7 +165,6 @@ async function bundle(entry: string, options: BuildOptions): Promise<void> {
     target: "node26",
     minify: true,
     logLevel: "warning",
-    logOverride,
     ...options,
   });
   writeFileSync(entry, toAscii(readFileSync(entry, "utf8")));

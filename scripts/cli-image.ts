@@ -15,9 +15,6 @@ const optionalPackages = ["msgpackr-extract", "typescript"];
 /** These files import oclif's help, errors and logger, which a valid command line does not need. */
 const oclifParser = /@oclif\/core\/lib\/(args|flags|parser\/(help|parse|validate))\.js$/;
 
-/** esbuild 0.28 warns that it does not know the target es2026, which its own target replaces. */
-export const logOverride = { "tsconfig.json": "silent" } as const;
-
 const options = {
   bundle: true,
   write: false,
@@ -27,7 +24,6 @@ const options = {
   preserveSymlinks: true,
   define: { "import.meta.url": "__url" },
   logLevel: "warning",
-  logOverride,
 } as const satisfies BuildOptions;
 
 /** The `external` files stay outside the image. */
