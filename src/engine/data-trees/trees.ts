@@ -121,6 +121,7 @@ export function createDataTrees(deps: TreesDeps): DataTrees {
     async load() {
       for (const each of await data.list()) {
         stored.set(each.tree, each);
+        if (each.usedAt > each.checkedAt) state.suspects.add(each.tree);
         // It may have been pinned before the restart.
         if (clock.now() - each.usedAt < pinMs)
           pinnedUntil.set(each.tree, clock.monotonic() + pinMs);
@@ -359,8 +360,12 @@ async function check(state: State, tree: DataTree): Promise<boolean> {
     return true;
   }
   ports.log.warn("a copy of a data set is damaged", { tree, path });
-  for (const other of stored.keys())
-    if (other !== tree && folderOf(other) === folderOf(tree)) suspects.add(other);
+  for (const other of stored.keys()) {
+    if (other === tree || folderOf(other) !== folderOf(tree)) continue;
+    suspects.add(other);
+    // A use is on disk, so the suspicion outlasts a restart.
+    ports.data.touch(other);
+  }
   const [from, to] = [Math.floor(before.checkedAt), ports.clock.now()];
   update(
     state,

@@ -152,23 +152,27 @@ describe("the copies of a version", () => {
     expect((await lab.version("cats")).version).toBe(2);
   });
 
-  it("start no task while they may share a file that was found damaged", async () => {
-    const { lab, version } = await withCats(["rabbit"]);
-    await lab.put("cats", { ...cats, "new.jpg": "nn" });
-    const store = lab.machines.rabbit.data();
-    const { check } = store;
-    // After such a slow check, the next one waits for minutes.
-    store.check = async (...request) => {
-      await sleep(lab.machines.rabbit.clock.of({ enter: (act) => act() }), 10_000);
-      return check(...request);
-    };
-    lab.treeOf("rabbit", version).files.get("a.jpg").bytes = Buffer.from("oops");
-    await lab.ended(await lab.job("first", reading("cats@1")));
-    await lab.pass(11_000);
-    const task = await lab.job("second", reading("cats@2"));
-    await lab.pass(30_000);
-    expect(await lab.find(task)).toMatchObject({ state: "WAITING", cause: "data" });
-  });
+  it.each([false, true])(
+    "start no task while they may share a damaged file (restart: %s)",
+    async (restarts) => {
+      const { lab, version } = await withCats(["rabbit"]);
+      await lab.put("cats", { ...cats, "new.jpg": "nn" });
+      const store = lab.machines.rabbit.data();
+      const { check } = store;
+      // After such a slow check, the next one waits for minutes.
+      store.check = async (...request) => {
+        await sleep(lab.machines.rabbit.clock.of({ enter: (act) => act() }), 10_000);
+        return check(...request);
+      };
+      lab.treeOf("rabbit", version).files.get("a.jpg").bytes = Buffer.from("oops");
+      await lab.ended(await lab.job("first", reading("cats@1")));
+      await lab.pass(11_000);
+      if (restarts) await lab.restartAll();
+      const task = await lab.job("second", reading("cats@2"));
+      await lab.pass(30_000);
+      expect(await lab.find(task)).toMatchObject({ state: "WAITING", cause: "data" });
+    },
+  );
 
   it("are checked after a restart that came between a task's end and its check", async () => {
     const { lab, version, keepers } = await withCats();
