@@ -36,6 +36,8 @@ export interface Handover {
   readonly pool: string | undefined;
   readonly to: TaskId;
   readonly attempt: number;
+  /** The last attempt of `to` that had run by then. A later one ends the wait for good. */
+  readonly lastRun: number;
   /** When this node saw the attempt end (monotonic). */
   endedAt?: number;
   /** At first, the node is closed to the preemptible tasks of all owners. */
@@ -71,10 +73,14 @@ export function createHandovers(deps: OverdueDeps): Handovers {
     if ((record.ended[attempt]?.at ?? clock.now()) < (overdueAt(record) ?? Infinity)) return;
     const owner = replica.rows.ownerOf(record);
     const pool = permitRule(record.decided.spec)?.pool;
-    byVictim.set(record.id, { owner, node, pool, to: by, attempt, isExclusive: true });
+    const lastRun = lastRunOf(replica.live(by)?.working);
+    byVictim.set(record.id, { owner, node, pool, to: by, attempt, lastRun, isExclusive: true });
   }
 
-  const isAwaited = ({ to }: Handover) => replica.live(to)?.working.decided.value.phase === "OPEN";
+  function isAwaited({ to, lastRun }: Handover): boolean {
+    const record = replica.live(to)?.working;
+    return record?.decided.value.phase === "OPEN" && lastRunOf(record) === lastRun;
+  }
 
   /** Returns false once the handover is over. */
   function advance(handover: Handover): boolean {
@@ -104,13 +110,13 @@ export function createHandovers(deps: OverdueDeps): Handovers {
     return [...byVictim.values()].filter(({ node }) => members.isAlive(node));
   }
 
-  replica.onReplaced((record) => {
+  replica.onReplaced((record, before) => {
     if (record.preemption === undefined) return;
     const { phase, n } = record.decided.value;
-    if (phase === "CLOSED" || record.forced) return void byVictim.delete(record.id);
-    begin(record);
+    // A later change of the victim, such as an edit, must not begin it again.
+    if (phase === "CLAIMED" || before?.decided.value.phase === "CLAIMED") begin(record);
     const handover = byVictim.get(record.id);
-    if (handover && (phase !== "CLAIMED" || n !== handover.attempt))
+    if (handover && (phase !== "CLAIMED" || n !== handover.attempt || record.forced))
       handover.endedAt ??= clock.monotonic();
   });
   return {
@@ -122,6 +128,12 @@ export function createHandovers(deps: OverdueDeps): Handovers {
       needs.preemptible === true &&
       current().some((each) => each.pool === name && each.owner === owner),
   };
+}
+
+/** The number of its last attempt that has started and ended, or 0. */
+function lastRunOf(record: TaskRecord | undefined): number {
+  const attempts = Object.keys(record?.ended ?? {}).map(Number);
+  return Math.max(0, ...attempts.filter((attempt) => record?.started[attempt] !== undefined));
 }
 
 function gangOrSelf(replica: Replica, id: TaskId): TaskId {
