@@ -19,6 +19,7 @@ import type { Gangs } from "../query/gangs.ts";
 import type { Replica } from "../replica/replica.ts";
 import { cappedGpusOf, type FairShare } from "./fair-share.ts";
 import { announcedKeeps, type HostsDeps } from "./hosts.ts";
+import { createPreemptedFor, planIdOf } from "./preempted-for.ts";
 
 interface CapDeps extends GpuCapDeps, HostsDeps {
   readonly gangs: Gangs;
@@ -91,11 +92,11 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     admittedAt.set(task, since);
     return clock.monotonic() - since >= stuckAfterMs;
   }
+  const preemptedFor = createPreemptedFor(deps);
   const admittedOf = (owner: string, queues: ReturnType<Queued["lists"]>) =>
-    withinCap(firstOf(deps, queues, owner), gpusLeftFor(deps, owner), {
-      amountOf: (each) => amountOf(deps, each),
+    admittedAmong(deps, owner, firstOf(deps, queues, owner), {
+      preemptedFor: preemptedFor(),
       isStuck,
-      hasBegun: ({ gang }) => gang !== undefined && deps.gangs.vacanciesOf(gang)?.hasBegun === true,
     });
   function firstAdmitted(owner: string): readonly WaitingTask[] {
     const first = admitted.get(owner) ?? admittedOf(owner, lists());
@@ -123,8 +124,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
     wouldAdmit: (task) =>
       !applies(task.needs) || admittedOf(task.owner, [...lists(), [task]]).includes(task),
     why(record) {
-      const { spec } = record.decided;
-      const task = { owner: deps.replica.rows.ownerOf(record), needs: spec, gang: gangOf(spec) };
+      const task = ownedOf(deps, record);
       const entry = entryOf(record.id);
       cap.update();
       return cap.isReached(task) || (entry && !cap.admits(entry))
@@ -140,6 +140,36 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
         : [],
   };
   return cap;
+}
+
+/** A task goes first if others have been stopped for it, also while it waits for a permit. */
+function admittedAmong(
+  deps: CapDeps,
+  owner: string,
+  tasks: readonly WaitingTask[],
+  {
+    preemptedFor,
+    isStuck,
+  }: { preemptedFor: readonly TaskRecord[]; isStuck: (task: WaitingTask) => boolean },
+): readonly WaitingTask[] {
+  const owed = preemptedFor.filter((record) => deps.replica.rows.ownerOf(record) === owner);
+  const reserved = owed
+    .filter((record) => tasks.every((task) => planId(task) !== planIdOf(record)))
+    .map((record) => ownedOf(deps, record))
+    .filter(({ needs }) => cappedGpusOf(deps, needs) > 0)
+    .reduce((sum, task) => sum + amountOf(deps, task), 0);
+  return withinCap(tasks, gpusLeftFor(deps, owner) - reserved, {
+    amountOf: (each) => amountOf(deps, each),
+    isStuck,
+    hasBegun: (task) =>
+      owed.some((record) => planIdOf(record) === planId(task)) ||
+      (task.gang !== undefined && deps.gangs.vacanciesOf(task.gang)?.hasBegun === true),
+  });
+}
+
+function ownedOf({ replica }: CapDeps, record: TaskRecord): Owned {
+  const { spec } = record.decided;
+  return { owner: replica.rows.ownerOf(record), needs: spec, gang: gangOf(spec) };
 }
 
 function createPauses(

@@ -80,6 +80,23 @@ describe.each([
   });
 });
 
+it("keeps the owner's cap for a gang while its victims give up their permits", async () => {
+  const member = {
+    slots: 4,
+    gpusPerOwner: 2,
+    capacity: { amounts: { gpus: 2 }, gpus: ["0", "1"] },
+  };
+  const { ada, bob, pass, labels, script } = await start(["rabbit", "otter"], member);
+  script.deaf = { runMs: 1e9, isDeaf: true };
+  script.gang = script.later = { runMs: 60_000 };
+  await ada({ ...hog, type: "pair", killGraceMs: 4_000, ...range(2) }, "deaf");
+  await bob({ ...gpus(1), type: "pair", gang: 2 }, "gang");
+  await pass(limitMs - 2_500);
+  await bob(gpus(1), "later");
+  await pass(10_000);
+  expect(labels()).toEqual(["deaf", "deaf", "gang", "gang"]);
+});
+
 it("keeps a freed place for a gang until its slowest victim has stopped", async () => {
   const { ada, bob, pass, labels, script } = await start(["rabbit", "otter"]);
   script.deaf = { runMs: 1e9, isDeaf: true };
