@@ -85,13 +85,20 @@ export interface LineOrder {
 export function compareInLine(line: LineOrder, a: WaitingTask, b: WaitingTask): number {
   const ofA = precedenceOf(line, a);
   const ofB = precedenceOf(line, b);
-  if (ofA === 0 && ofB === 0) return compareFairly(line.shares, a, b);
-  return b.priority - a.priority || comparePreemptible(a, b) || ofB - ofA || comparePick(a, b);
+  if (ofA === precedence.none && ofB === precedence.none) return compareFairly(line.shares, a, b);
+  // A gang of a higher priority would need the claimed place, and so both would wait.
+  const byClaim = Number(ofB === precedence.begun) - Number(ofA === precedence.begun);
+  return (
+    byClaim || b.priority - a.priority || comparePreemptible(a, b) || ofB - ofA || comparePick(a, b)
+  );
 }
+
+const precedence = { none: 0, turn: 1, begun: 2 };
 
 function precedenceOf({ turns, begun }: LineOrder, task: WaitingTask): number {
   const id = planId(task);
-  return begun?.has(id) ? 2 : Number(turns.has(id));
+  if (begun?.has(id)) return precedence.begun;
+  return turns.has(id) ? precedence.turn : precedence.none;
 }
 
 export interface QueuePlace {

@@ -7,10 +7,10 @@ import { withinCap } from "../../../../src/core/placement/gpu-cap.ts";
 const older = { id: "older", owner: "ada", priority: 0, createdAt: 1, needs: { type: "a" } };
 const member = { ...older, id: "member", gang: "gang", createdAt: 2 };
 
-it("goes before an older task that has its turn, but not before a higher priority", () => {
+it("goes before an older task that has its turn, and before a higher priority", () => {
   const line = { shares: () => 0, turns: new Set(["older"]), begun: new Set(["gang"]) };
   expect(compareInLine(line, member, older)).toBeLessThan(0);
-  expect(compareInLine(line, member, { ...older, priority: 1 })).toBeGreaterThan(0);
+  expect(compareInLine(line, member, { ...older, priority: 1 })).toBeLessThan(0);
 });
 
 it("stays under the cap, although its claim leaves too little for an earlier task", () => {
