@@ -25,7 +25,7 @@ export function createVictimRule(ledger: Ledger): () => string | undefined {
         trace.count("", "a job starts in the place of an overdue one");
       return undefined;
     }
-    const excuse = excuseOf(ledger, job, since) ?? lateGangOf(ledger, job, run);
+    const excuse = excuseOf(ledger, job, since) ?? lateRivalOf(ledger, job, run);
     if (excuse === undefined)
       return `${describeJob(victim)} was preempted for ${describeJob(job)}, which does not start (I67)`;
     trace.count("", `preempted in vain: ${excuse}`, () => job.order);
@@ -52,26 +52,21 @@ function excuseOf(ledger: Ledger, job: Job, since: number): string | undefined {
   return isOvertaken ? "another job arrived" : undefined;
 }
 
-/** A job may end elsewhere while the victims stop, and complete the places of a gang. */
-function lateGangOf(ledger: Ledger, job: Job, victim: SeenRun): string | undefined {
+/** A job may end while the victims stop, and so complete the place of one with a higher rank. */
+function lateRivalOf(ledger: Ledger, job: Job, victim: SeenRun): string | undefined {
   const commands = commandsOf(ledger);
   const since = victim.endedAt - decisionMs;
-  const isTaken = commands.some(
-    ({ job: gang, run }) =>
-      gang.gang &&
-      outranks(gang, job) &&
-      !outranks(job, gang) &&
-      run.machine === victim.machine &&
-      run.startedAt > since &&
-      commands.some(
-        ({ run: ended }) =>
-          ended.machine !== victim.machine &&
-          !wasPreempted(ended) &&
-          ended.endedAt > since &&
-          ended.endedAt <= run.startedAt,
-      ),
+  const ends = commands.flatMap(({ run }) =>
+    !wasPreempted(run) && run.endedAt > since ? run.endedAt : [],
   );
-  return isTaken ? "a gang of a higher rank got its last place" : undefined;
+  const isTaken = commands.some(
+    ({ job: rival, run }) =>
+      outranks(rival, job) &&
+      !outranks(job, rival) &&
+      run.machine === victim.machine &&
+      ends.some((endedAt) => endedAt <= run.startedAt && endedAt <= victim.endedAt + decisionMs),
+  );
+  return isTaken ? "an end let a job of a higher rank start" : undefined;
 }
 
 function outranks(other: Job, job: Job): boolean {
