@@ -61,7 +61,8 @@ type Build = ReturnType<typeof findingOn>;
 
 /** Connections and task files need several hundred descriptors, and more with many log readers. */
 const filesMin = 1_024;
-const nodeVersionMin = 26;
+/** The node may be of 0.5.0, which needs no later one. */
+const nodeVersionMin = 24;
 
 export function ownFindings(facts: OwnFacts, view?: NodeView): readonly Finding[] {
   const { node, disk, archiveBytes, unusedUploads, plugins = [] } = facts.status;

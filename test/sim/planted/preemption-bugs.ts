@@ -46,7 +46,7 @@ export const preemptionBugs: Bugs = {
     changes: [
       {
         file: "src/core/placement/fair-share.ts",
-        text: "if (ofA === 0 && ofB === 0) return",
+        text: "if (ofA === precedence.none && ofB === precedence.none) return",
         fault: "return",
       },
       {
@@ -74,7 +74,7 @@ export const preemptionBugs: Bugs = {
   "overdue-returns-first": {
     story: "overdue-turns",
     what: "an overdue attempt's owner takes back the place that was freed (F82)",
-    changes: [{ file: overdue, text: "    begin(record);", fault: "" }],
+    changes: [{ file: overdue, text: ") begin(record);", fault: ");" }],
   },
   "preemption-uses-retry": {
     story: "interrupted-preemption",

@@ -116,7 +116,7 @@ const away = { state: "dead", lastSeenAt: "2026-11-24T10:06:00.000Z" } as const;
 
 describe("a fault", () => {
   it.each<[string, Partial<Facts>]>([
-    ["upgrade to Node 26", { version: { ...version, node: "v22.1.0" } }],
+    ["upgrade to Node 24", { version: { ...version, node: "v22.1.0" } }],
     ["the disk is full", { status: { ...status, problems: ["the disk is full"] } }],
     ["free up space", { status: { ...status, disk: { freeBytes: 1, totalBytes: 1e12 } } }],
     ["otter is low on disk", { nodes: [rabbit, { ...otter, disk: { ...disk, freeBytes: 1 } }] }],
