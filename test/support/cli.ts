@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
 
 /** The list with which every export and import ends, and nothing else. */
-const neverExported = /^Left out:\n(?: {2}.+\n){4}To save a whole cluster, .+\n$/;
+const neverExported = /^Left out:\n(?: {2}.+\n){5}To save a whole cluster, .+\n$/;
 
 /** The launcher that users have on their PATH. */
 export const launcher = fileURLToPath(new URL("../../bin/blanket", import.meta.url));
