@@ -251,7 +251,7 @@ function isClaimedPack(record: TaskRecord | undefined): boolean {
 
 function add({ runs, progress }: State, run: Run): void {
   runs.set(attemptKey(run.id, run.attempt), run);
-  progress.wake();
+  if (run.launched) progress.wake();
 }
 
 async function launch(
@@ -287,6 +287,7 @@ async function launch(
     return state.unstarted(run.id, attempt);
   }
   run.launched = true;
+  state.progress.wake();
   const maxRunning = state.launching(run.id, attempt, worker);
   const request = completed(plan, prepared, leaseMs, maxRunning);
   const masking = withHidden(request);

@@ -65,6 +65,16 @@ describe("a task whose directory is being made", () => {
     expect(world.runner.launched.map(({ attempt }) => attempt)).toEqual([2]);
   });
 
+  it("shows its progress, however long that takes", async () => {
+    const { id } = await world.submit({});
+    await world.clock.run(2_000);
+    directories.resolve();
+    await world.reaches(id, "RUNNING");
+    world.files.write(id, "blanket.progress", "40\n");
+    await world.clock.run(2_000);
+    expect((await world.find(id)).progress).toBe(40);
+  });
+
   it("that can't be made ends with the reason", async () => {
     const task = await world.submit({});
     directories.reject(new Error("no space left"));
