@@ -16,7 +16,7 @@ import { writeTree } from "./tree.ts";
 
 const architectures = ["arm64", "x64"];
 /** An archive is copied to every machine, often over a slow link or to a shared file system. */
-const archiveBytesMax = 55_000_000;
+const archiveBytesMax = 62_000_000;
 const clientBytesMax = 3_000_000;
 
 try {
