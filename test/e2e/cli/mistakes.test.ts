@@ -28,7 +28,7 @@ test("every command and subcommand names an unknown flag", { tags: "smoke" }, as
   });
   await terminal.ended;
   const expected = ids.flatMap((id) => {
-    const advice = id === "schedule" ? "needs a subcommand" : "has no flag --bogus";
+    const advice = ["schedule", "data"].includes(id) ? "needs a subcommand" : "has no flag --bogus";
     return [expect.stringContaining(`blanket: \`blanket ${id}\` ${advice}`), "code 2"];
   });
   expect(terminal.out().trimEnd().split("\r\n")).toEqual(expected);

@@ -7,6 +7,7 @@ import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 
 import { expect, onTestFinished, test } from "vitest";
 
@@ -182,7 +183,9 @@ test("`attach` reaches Python's debugger in a task with --tty", async () => {
   const { id } = await running(`python3 -c "${program}"`, { tty: true });
   const { blanket, press, enter, endsWith } = openTerminal();
   // This terminal has another size, and readline loses the byte that a resize interrupts.
-  await eventually("it prompts", async () => (await log(id)).endsWith("(Pdb) "));
+  await eventually("it prompts", async () =>
+    stripVTControlCharacters(await log(id)).endsWith("(Pdb) "),
+  );
   await blanket(`attach ${id}`, /\(Pdb\)$/);
   await enter("p x * 7", /^42$/m);
   press("c", "Enter");
