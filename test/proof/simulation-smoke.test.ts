@@ -21,7 +21,7 @@ it.each([
   { mode: "pools", seeds: "5" },
   { mode: "cleanups", seeds: "5" },
   // A temporary node joins in none of the seeds 101 to 103.
-  { mode: "directories", seeds: "3", first: "9" },
+  { mode: "directories", seeds: "3", first: "15" },
   { mode: "disasters", seeds: "3" },
   // Together, these have a cap, restarts, priorities, and short and preemptible tasks.
   { mode: "lab", seeds: "3", first: "24" },
