@@ -62,7 +62,7 @@ test.each([
   expect(dropped).toEqual(isShared ? [] : undefined);
 });
 
-test("a package that the checkout has dropped is added, unless it is nested", () => {
+test("a package that the last release has dropped is added, unless it is nested", () => {
   const gone = { path: "node_modules/gone", version: "1.0.0" };
   expect(droppedPackages(locked, { ...locked, [gone.path]: gone })).toEqual([gone]);
   const nested = { ...locked, "node_modules/level/node_modules/gone": gone };

@@ -18,11 +18,13 @@ declare module "vitest" {
 }
 
 const checkout = fileURLToPath(new URL("../../..", import.meta.url));
+const [{ commit: lastCommit }] = releaseCommits.slice(-1);
 
 /** Vitest's global setup: builds from git history the releases that the cache lacks. */
 export default async function setup(project: TestProject): Promise<void> {
   for (const { commit } of releaseCommits) requireCommit(checkout, commit);
-  const cache = openCache(join(checkout, "node_modules/.cache/releases"), hashBuildInputs());
+  const cache = openReleases();
+  await sharedPackages();
   const builds = releaseCommits.map(({ commit }) =>
     buildOnce(join(cache, commit), (directory) => buildCommit(directory, commit)),
   );
@@ -32,12 +34,46 @@ export default async function setup(project: TestProject): Promise<void> {
   project.provide("releasesDirectory", cache);
 }
 
-/** Everything but the commit. A build links to the checkout's packages by their absolute paths. */
-function hashBuildInputs(): string {
-  const recipe = readFileSync(import.meta.filename, "utf8");
-  const installed = readFileSync(join(checkout, "node_modules/.package-lock.json"), "utf8");
-  const inputs = [recipe, checkout, readLock(checkout), installed, process.version, process.arch];
-  return createHash("sha256").update(JSON.stringify(inputs)).digest("hex").slice(0, 16);
+/** A build links to the shared packages by their absolute paths. */
+function openReleases(): string {
+  const inputs = [readFileSync(import.meta.filename, "utf8"), checkout, lastCommit, process.arch];
+  const key = createHash("sha256").update(JSON.stringify(inputs)).digest("hex").slice(0, 16);
+  return openCache(join(checkout, "node_modules/.cache/releases"), key);
+}
+
+/** Installs what the last release needs to build and run. The earlier ones mostly need the same. */
+async function sharedPackages(): Promise<string> {
+  const target = join(openReleases(), "packages");
+  await buildOnce(target, async (directory) => {
+    const paths = ["package.json", "package-lock.json", ".npmrc", "runtime", "scripts"];
+    await unpack(directory, lastCommit, ...paths);
+    const file = join(directory, "package.json");
+    const manifest = JSON.parse(readFileSync(file, "utf8"));
+    const needed = Object.entries(manifest.devDependencies).filter(
+      ([name]) =>
+        name === "@blanket-project/runtime" || buildTools.includes(`node_modules/${name}`),
+    );
+    writeFileSync(
+      file,
+      JSON.stringify({ ...manifest, devDependencies: Object.fromEntries(needed) }),
+    );
+    // This keeps the versions of the lock file, and drops the other packages from it.
+    await runIn(directory, "npm", "install", "--include=dev", "--ignore-scripts", "--no-audit");
+    await runIn(directory, "sh", "scripts/link-node.sh");
+  });
+  return target;
+}
+
+function runIn(directory: string, command: string, ...args: readonly string[]) {
+  return execa(command, args, { cwd: directory, stdin: "ignore" });
+}
+
+async function unpack(directory: string, commit: string, ...paths: readonly string[]) {
+  mkdirSync(directory);
+  const archive = join(directory, "source.tar");
+  await runIn(checkout, "git", "archive", "--output", archive, commit, ...paths);
+  await runIn(directory, "tar", "-xf", archive);
+  rmSync(archive);
 }
 
 /** @throws if the commit is missing, so that a shallow clone cannot pass by skipping the tests */
@@ -51,26 +87,21 @@ export function requireCommit(repository: string, commit: string): void {
 }
 
 export async function buildCommit(directory: string, commit: string): Promise<void> {
-  const run = (command: string, ...args: readonly string[]) =>
-    execa(command, args, { cwd: directory, stdin: "ignore" });
-  mkdirSync(directory);
-  const archive = join(directory, "source.tar");
-  await run("git", "-C", checkout, "archive", "--output", archive, commit);
-  await run("tar", "-xf", archive);
-  rmSync(archive);
+  const shared = await sharedPackages();
+  await unpack(directory, commit);
   // No test opens a release's web UI. Without it, the build needs none of the browser packages.
   writeFileSync(join(directory, "scripts/build-web.ts"), "");
   skipTypeCheck(join(directory, "src/tsconfig.json"));
 
-  const dropped = droppedPackages(readLock(checkout), readLock(directory));
+  const dropped = droppedPackages(readLock(shared), readLock(directory));
   if (dropped !== undefined) {
-    linkPackages(directory);
+    linkPackages(shared, directory);
     for (const { path, version } of dropped) download(join(directory, path), version);
   } else {
-    await run("npm", "ci", "--include=dev", "--ignore-scripts");
-    await run("sh", "scripts/link-node.sh");
+    await runIn(directory, "npm", "ci", "--include=dev", "--ignore-scripts");
+    await runIn(directory, "sh", "scripts/link-node.sh");
   }
-  await run("npm", "run", "--silent", "build");
+  await runIn(directory, "npm", "run", "--silent", "build");
 }
 
 /** Type checks and declarations take most of a build's time, and do not change its JavaScript. */
@@ -80,11 +111,11 @@ function skipTypeCheck(file: string): void {
   writeFileSync(file, JSON.stringify({ ...config, compilerOptions }));
 }
 
-function linkPackages(directory: string): void {
+function linkPackages(shared: string, directory: string): void {
   const patterns = ["node_modules/{.bin,[!@]*}", "node_modules/@*/*"];
-  for (const path of globSync(patterns, { cwd: checkout })) {
+  for (const path of globSync(patterns, { cwd: shared })) {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
-    symlinkSync(join(checkout, path), join(directory, path));
+    symlinkSync(join(shared, path), join(directory, path));
   }
 }
 
@@ -108,7 +139,7 @@ export type LockedPackages = Readonly<
 const buildTools = ["typescript", "esbuild", "@types/node"].map((name) => `node_modules/${name}`);
 
 /**
- * The packages that the release needs in addition to the checkout's, or undefined if it cannot use
+ * The packages that the release needs in addition to the shared ones, or undefined if it cannot use
  * those. Versions must match exactly: with a newer storage or network library, the tests would not
  * run the program that users have installed.
  */
@@ -120,7 +151,7 @@ export function droppedPackages(
     .filter(([path, { dev }]) => path !== "" && (dev !== true || buildTools.includes(path)))
     .map(([path, { version = "" }]) => ({ path, version }))
     .filter(({ path, version }) => (installed[path]?.version ?? "") !== version);
-  // A nested package would be written through its parent's link, into the checkout.
+  // A nested package would be written through its parent's link, into the shared ones.
   const canAdd = (path: string) => !(path in installed) && !path.includes("/node_modules/");
   return differing.every(({ path }) => canAdd(path)) ? differing : undefined;
 }
