@@ -183,9 +183,17 @@ function createPauses(
   const unstored = new Map<TaskId, string>();
   let retryMs: number | undefined;
   let catchUpEndsAt: number | undefined;
-  /** A node that has just started does not know which tasks began while it was down. */
+  let caughtUpAt: number | undefined;
+  /**
+   * A node that has just started does not know which tasks began while it was down. And until its
+   * peers plan with it, they may claim others in place of those that only it can run.
+   */
   function catchUpPauseEnd(): number {
-    if (session.hasMatchedPeer || members.others().length === 0) return 0;
+    if (members.others().length === 0) return 0;
+    if (session.hasMatchedPeer)
+      return catchUpEndsAt === undefined
+        ? 0
+        : (caughtUpAt ??= clock.monotonic()) + overtakingPauseMs;
     catchUpEndsAt ??= clock.monotonic() + catchUpMsMax;
     return Math.min(catchUpEndsAt, clock.monotonic() + pauseMs);
   }
