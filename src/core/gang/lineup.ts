@@ -30,7 +30,11 @@ export type Standing =
 export function lineUp(gangs: readonly Contender[]): ReadonlyMap<TaskId, Standing> {
   const standings = new Map<TaskId, Standing>();
   const firstInPool = new Map<string | undefined, TaskId>();
-  for (const gang of gangs.toSorted(comparePick)) {
+  // One with a claim has all its permits, and would have to give its nodes back.
+  const line = gangs.toSorted(
+    (a, b) => Math.sign(b.claimed) - Math.sign(a.claimed) || comparePick(a, b),
+  );
+  for (const gang of line) {
     const { id, pool, size, claimed } = gang;
     const standing = standingOf(gang, firstInPool.get(pool));
     standings.set(id, standing);

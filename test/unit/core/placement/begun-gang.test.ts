@@ -1,6 +1,7 @@
-/** Goal: a gang with a claim gets its other places first. Method: the two orders, directly. */
+/** Goal: a gang with a claim gets its other places first. Method: the orders, directly. */
 import { expect, it } from "vitest";
 
+import { lineUp } from "../../../../src/core/gang/lineup.ts";
 import { compareInLine } from "../../../../src/core/placement/fair-share.ts";
 import { withinCap } from "../../../../src/core/placement/gpu-cap.ts";
 
@@ -11,6 +12,12 @@ it("goes before an older task that has its turn, and before a higher priority", 
   const line = { shares: () => 0, turns: new Set(["older"]), begun: new Set(["gang"]) };
   expect(compareInLine(line, member, older)).toBeLessThan(0);
   expect(compareInLine(line, member, { ...older, priority: 1 })).toBeLessThan(0);
+});
+
+it("stays first in its pool, although an older gang is no longer capped", () => {
+  const gang = { ...older, size: 2, pool: "p", eligible: ["a", "b"], returning: 0, claimed: 0 };
+  const standings = lineUp([gang, { ...gang, id: "begun", createdAt: 2, claimed: 1 }]);
+  expect(standings.get("older")).toEqual({ kind: "behind", gang: "begun" });
 });
 
 it("stays under the cap, although its claim leaves too little for an earlier task", () => {
