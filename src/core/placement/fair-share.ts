@@ -79,6 +79,8 @@ export interface LineOrder {
   readonly turns: ReadonlySet<TaskId>;
   /** The gangs of which a member has been claimed. Its place idles until the others follow. */
   readonly begun?: ReadonlySet<TaskId>;
+  /** The tasks and gangs for which attempts have just been stopped. */
+  readonly owed?: ReadonlySet<TaskId>;
 }
 
 /** The order in which a plan goes through the waiting tasks. */
@@ -93,11 +95,12 @@ export function compareInLine(line: LineOrder, a: WaitingTask, b: WaitingTask): 
   );
 }
 
-const precedence = { none: 0, turn: 1, begun: 2 };
+const precedence = { none: 0, turn: 1, owed: 2, begun: 3 };
 
-function precedenceOf({ turns, begun }: LineOrder, task: WaitingTask): number {
+function precedenceOf({ turns, owed, begun }: LineOrder, task: WaitingTask): number {
   const id = planId(task);
   if (begun?.has(id)) return precedence.begun;
+  if (owed?.has(id)) return precedence.owed;
   return turns.has(id) ? precedence.turn : precedence.none;
 }
 

@@ -48,6 +48,8 @@ export interface GpuCap {
   wouldAdmit(task: WaitingTask): boolean;
   /** Whether it admits more of the owner's tasks than fit together, because some are stuck. */
   isOverbooked(task: Owned): boolean;
+  /** The waiting tasks for which attempts have just been stopped. It admits them first. */
+  preemptedFor(): readonly TaskRecord[];
   /** Undefined unless the cap holds the task back. */
   why(record: TaskRecord): string | undefined;
   /** Call this whenever the queues or the running tasks may differ. */
@@ -110,6 +112,7 @@ export function createGpuCap(deps: CapDeps, { lists, entryOf }: Queued): GpuCap 
   const cap: GpuCap = {
     ...createPauses(deps, applies, lists),
     applies,
+    preemptedFor,
     isReached: (task) => applies(task.needs) && isOver(deps, task),
     admits(task) {
       const { owner, needs } = task;

@@ -31,6 +31,7 @@ import { createExpectations, type Expectations } from "./expectations.ts";
 import type { FairShare } from "./fair-share.ts";
 import type { GpuCap } from "./gpu-cap.ts";
 import { announcedKeeps, type HostsDeps, liveHosts } from "./hosts.ts";
+import { planIdOf } from "./preempted-for.ts";
 import { createSettling, type Settling } from "./settling.ts";
 import { hasLargeFiles, staysAtOrigin, type TermsDeps, termsOf } from "./terms.ts";
 import { createWithoutPlan, type WithoutPlan } from "./without-plan.ts";
@@ -238,6 +239,7 @@ function inputOf(state: State): PlanInput & { readonly hosts: ReturnType<typeof 
     kept: state.plan === noPlan ? new Map() : kept,
     turns: new Set(keeps.flatMap(({ id, hasTurn }) => (hasTurn ? id : []))),
     begun: new Set(begun),
+    owed: new Set(gpuCap.preemptedFor().map(planIdOf)),
     now: members.time(),
   };
 }

@@ -20,6 +20,12 @@ it("stays first in its pool, although an older gang is no longer capped", () => 
   expect(standings.get("older")).toEqual({ kind: "behind", gang: "begun" });
 });
 
+it("is followed by a task whose victims have stopped, unless another is more urgent", () => {
+  const line = { shares: () => 0, turns: new Set(["older"]), owed: new Set(["gang"]) };
+  expect(compareInLine(line, member, older)).toBeLessThan(0);
+  expect(compareInLine(line, member, { ...older, priority: 1 })).toBeGreaterThan(0);
+});
+
 it("stays under the cap, although its claim leaves too little for an earlier task", () => {
   const facts = {
     amountOf: ({ gang }) => (gang ? 1_000 : 4_000),
