@@ -1,4 +1,7 @@
-/** Goal: a command that starts with `#!` runs as that file would, in real shells. */
+/**
+ * Goal: a command that starts with `#!` runs as that file would, in real shells.
+ * @module-tag smoke
+ */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

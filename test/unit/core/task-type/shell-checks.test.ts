@@ -1,3 +1,6 @@
+/**
+ * @module-tag smoke
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";

@@ -1,6 +1,7 @@
 /**
  * Goal: a waiting gang keeps room like any large task, and counts in full toward the cap.
  * Method: three nodes of four GPUs in virtual time.
+ * @module-tag smoke
  */
 import { describe, expect, it } from "vitest";
 

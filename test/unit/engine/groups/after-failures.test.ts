@@ -1,6 +1,7 @@
 /**
  * Goal: a failure is never mistaken for a success, and what follows it finds what it expects.
  * Method: whole engines in virtual time. A step's command is only its label.
+ * @module-tag smoke
  */
 import { describe, expect, test } from "vitest";
 

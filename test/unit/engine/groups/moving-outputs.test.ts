@@ -2,6 +2,7 @@
  * Goal: a large output crosses the network once, and has a copy on a machine that stays on.
  * Method: clusters in virtual time, whose machines report each large file that they receive. Each
  * case runs several times, because hashes break the ties between nodes.
+ * @module-tag smoke
  */
 import { expect, test } from "vitest";
 

@@ -1,4 +1,7 @@
-/** Goal: the driver crontab runs jobs as cron and anacron do. Method: engines in virtual time. */
+/**
+ * Goal: the driver crontab runs jobs as cron and anacron do. Method: engines in virtual time.
+ * @module-tag smoke
+ */
 import { expect, test } from "vitest";
 
 import { defaultEvents } from "../../../../src/core/spec/notify-rule.ts";
