@@ -11,6 +11,7 @@ import type { EnginePorts } from "../base/ports.ts";
 import { memberHas } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
+import { planIdOf } from "./preempted-for.ts";
 
 interface OverdueDeps {
   readonly ports: EnginePorts;
@@ -137,8 +138,8 @@ function lastRunOf(record: TaskRecord | undefined): number {
 }
 
 function gangOrSelf(replica: Replica, id: TaskId): TaskId {
-  const member = replica.live(id)?.working.decided.spec.member;
-  return member?.gang ? member.group : id;
+  const record = replica.live(id)?.working;
+  return record ? planIdOf(record) : id;
 }
 
 /** Whether another victim of the task, or of its gang, is still in its grace period. */
