@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 
 import { createPace } from "../../../archive/pace.ts";
 import { syncPath } from "../../../archive/sync-path.ts";
+import type { Frame } from "../../../core/data/frames.ts";
 import { type DataFile, isDirectory, type Manifest } from "../../../core/data/manifest.ts";
 import { errnoOf } from "../../../core/errors.ts";
 import type { DataTree } from "../../../core/spec/data-use.ts";
@@ -22,6 +23,7 @@ import {
 } from "./layout.ts";
 import type { PartialFiles } from "./partial-files.ts";
 import { syncFileSystem } from "./system-calls.ts";
+import { createWriteBehind, type WriteBehind } from "./write-behind.ts";
 
 interface WriterDeps {
   readonly partialFiles: PartialFiles;
@@ -31,6 +33,7 @@ interface WriterDeps {
 interface State extends WriterDeps {
   readonly top: string;
   readonly pace: ReturnType<typeof createPace>;
+  readonly writeBehind: WriteBehind;
   /** The directories that exist and are writable. */
   readonly opened: Set<string>;
   /** `checkedAt` of each tree that has given files. */
@@ -44,7 +47,15 @@ export function createTreeWriter(deps: WriterDeps, tree: DataTree): TreeWriter {
   const trustedUntil = checkedAt(top);
   // A file of this tree is a source only after it was verified.
   const trusted = new Map([[top, Infinity]]);
-  const state: State = { ...deps, top, pace: createPace(), opened: new Set(), trusted };
+  const writeBehind = createWriteBehind(() => syncFileSystem(dirname(top)));
+  const state: State = {
+    ...deps,
+    top,
+    pace: createPace(),
+    writeBehind,
+    opened: new Set(),
+    trusted,
+  };
   return {
     has: (file) =>
       guarded(top, async () => {
@@ -117,7 +128,8 @@ async function write(
       fs.chmodSync(part, modeOf(file));
       place(state, file, (path) => fs.renameSync(part, path));
     };
-    return state.partialFiles.append(dirname(state.top), move, file, offset, chunks);
+    const counted = syncingBehind(state, chunks);
+    return state.partialFiles.append(dirname(state.top), move, file, offset, counted);
   }
   const parts: Uint8Array[] = [];
   for await (const chunk of chunks) parts.push(chunk);
@@ -125,7 +137,15 @@ async function write(
   if (bytes.length < file.sizeBytes) return "incomplete";
   if (hash("sha256", bytes) !== file.sha256) return "mismatch";
   place(state, file, (path) => writeNew(path, bytes, modeOf(file)));
+  state.writeBehind.wrote(bytes.length);
   return "stored";
+}
+
+async function* syncingBehind({ writeBehind }: State, chunks: Frame["chunks"]) {
+  for await (const chunk of chunks) {
+    yield chunk;
+    writeBehind.wrote(chunk.length);
+  }
 }
 
 function writeNew(path: fs.PathLike, bytes: Uint8Array, mode: number): void {
@@ -147,7 +167,7 @@ async function finish(state: State, manifest: Manifest): Promise<void> {
     await pace();
   }
   state.opened.clear();
-  await syncFileSystem(top);
+  await state.writeBehind.finish();
   // After a repair the old time stays, because a task may have changed other files meanwhile.
   if (checkedAt(top) === 0) fs.writeFileSync(`${top}.checked`, "");
   fs.writeFileSync(`${top}.whole`, "");
