@@ -134,6 +134,7 @@ const coreModules = [
   "notify",
   "stats",
   "placement",
+  "job-script",
   "gang",
   "stream",
   "peer",

@@ -38,6 +38,9 @@ export const gpuCardsFeature = "gpu-cards";
 /** A fraction in `gpus`. */
 export const gpuSharesFeature = "gpu-shares";
 
+/** Tasks that get the variables of a batch system, because they run a job script. */
+export const jobScriptsFeature = "job-scripts";
+
 /** The option `killGraceMs`, and the key `kill_grace` of `[[schedule]]`. */
 export const killGraceFeature = "kill-grace";
 
@@ -195,6 +198,7 @@ export const supportedFeatures: readonly string[] = [
   overdueFeature,
   dataFeature,
   "data-version",
+  jobScriptsFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

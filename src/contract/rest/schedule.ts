@@ -41,7 +41,11 @@ export interface ParsedSchedule {
   readonly definition: Omit<ScheduleDefinition, "task">;
   readonly task: Omit<TaskTemplate, "files"> & Pick<Submission, "sealedEnvironment" | "secrets">;
   readonly paused?: boolean;
+  /** From reading the task's job script. */
+  readonly warnings?: readonly string[];
 }
+
+type ParsedTask = ParsedSchedule["task"] & Pick<ParsedSchedule, "warnings">;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -84,13 +88,14 @@ export function parseSchedule(body: unknown): ParsedSchedule {
   }
   const { paused } = given;
   const definition = parseDefinition(given);
-  const template = parseTask(task);
+  const { warnings, ...template } = parseTask(task);
   if (template.gang !== undefined && definition.nodes !== undefined) {
     throw invalid("nodes", "a gang chooses its own nodes; remove nodes or task.gang.");
   }
   return {
     definition,
     task: template,
+    ...(warnings && { warnings }),
     ...(paused === undefined ? {} : { paused }),
   };
 }
@@ -195,7 +200,7 @@ function assertNoCommand(fields: Fields): void {
   );
 }
 
-function parseTask(task: unknown): ParsedSchedule["task"] {
+function parseTask(task: unknown): ParsedTask {
   if (!isTable(task)) throw invalid("task", `the field task must be an object, as in ${example}.`);
   const { cron, cronInput = null, cronUser = null, ...rest } = task;
   const template = parseTemplate(rest);
@@ -222,12 +227,14 @@ function parseTask(task: unknown): ParsedSchedule["task"] {
  */
 export function patchSchedule(before: DefinitionView, patch: Fields): Fields {
   const { task } = patch;
-  if (!isTable(task)) return mergePatch(before, patch);
-  const { type = before.task.type, environment } = task;
+  const { type = before.task.type, environment } = isTable(task) ? task : {};
   const command = isTable(environment) && environment["DEFAULT_COMMAND"];
-  const isStored =
-    type !== "bash_task" || (typeof command === "string" && startsWithWrapper(command));
-  return mergePatch(isStored ? before : { ...before, task: toEditableTask(before.task) }, patch);
+  const isNew = typeof command === "string";
+  const isStored = !isTable(task) || type !== "bash_task" || (isNew && startsWithWrapper(command));
+  const base = isStored ? before.task : toEditableTask(before.task);
+  // Only a new command's directives are read, so any stored schedule can be paused or moved.
+  const unread = type === "bash_task" && !isNew && { jobScript: "" };
+  return mergePatch({ ...before, task: { ...base, ...unread } }, patch);
 }
 
 const addHere = "use `blanket schedule add --replace --here`";
@@ -264,7 +271,7 @@ function secretsNotCopied() {
   return invalid("task.secretNames", message);
 }
 
-function parseTemplate(task: Fields): ParsedSchedule["task"] {
+function parseTemplate(task: Fields): ParsedTask {
   assertNoCommand(task);
   if (Object.hasOwn(task, "hasSealedEnvironment"))
     throw invalid(

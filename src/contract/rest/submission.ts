@@ -3,8 +3,11 @@ import { Compile } from "typebox/compile";
 import { BlanketError } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
+import { assertSameDirectives, withJobScript } from "../../core/job-script/apply.ts";
+import { type JobScript, readJobScript } from "../../core/job-script/read.ts";
+import { ignoresDirectives, jobScriptVariable } from "../../core/job-script/variables.ts";
 import { limits } from "../../core/limits.ts";
-import type { Submission } from "../../core/spec/submission.ts";
+import type { QueuedSubmission, Submission } from "../../core/spec/submission.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { canNeverStart } from "../../core/spec/user-fields.ts";
 import { callerProblem } from "../../core/task-type/caller-process.ts";
@@ -14,11 +17,11 @@ import { relaxChoices } from "../schema/relax.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
 import { parseArray, parseDependencies } from "./group-fields.ts";
 import { parseTaskSecrets } from "./task-secrets.ts";
-import { parseUserFields } from "./user-fields.ts";
+import { parseUserFields, type UserFieldsBody } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
 
 /** The parsed body of `POST /task/`. Uploaded files are passed separately. */
-export type ParsedSubmission = Omit<Submission, "files">;
+export type ParsedSubmission = Omit<Submission, "files"> & Pick<QueuedSubmission, "warnings">;
 
 const shape = Compile(SubmitBody);
 
@@ -39,7 +42,8 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
   const { type } = given;
   checkType(type);
   const key = parseKey(given.key, headerKey);
-  const fields = parseUserFields(given);
+  const script = jobScriptOf(given, environment);
+  const fields = script ? fieldsBesideScript(given) : parseUserFields(given);
   if (canNeverStart(fields)) {
     throw invalid(
       "expires",
@@ -51,7 +55,7 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
   if (gang !== undefined && array !== undefined) {
     throw invalid("gang", "a task cannot be both a gang and an array; remove gang or array.");
   }
-  return {
+  const submission = {
     type,
     environment,
     ...secrets,
@@ -63,6 +67,32 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
     ...(array === undefined ? {} : { array: parseArray(array, environment) }),
     ...(gang === undefined ? {} : { gang }),
   };
+  if (script === undefined) return submission;
+  // This comes before any check of the caller's rights, which must see what the script asks for.
+  const applied = withJobScript(submission, script);
+  return { ...applied.submission, warnings: applied.warnings };
+}
+
+/** Undefined unless the task runs a script whose directives have yet to be read. */
+function jobScriptOf(
+  { type, jobScript, driver }: { type: string; jobScript?: string; driver?: string },
+  environment: Submission["environment"],
+): JobScript | undefined {
+  if (jobScript !== undefined && type !== "bash_task")
+    throw invalid("jobScript", "only a bash_task can have a jobScript; use the keys of the type.");
+  const mark = environment[jobScriptVariable];
+  if (type !== "bash_task" || mark === ignoresDirectives) return undefined;
+  const script = readJobScript(jobScript ?? environment["DEFAULT_COMMAND"] ?? "", driver);
+  if (script === undefined || mark === undefined) return script;
+  assertSameDirectives(mark, script);
+  return undefined;
+}
+
+/** As in an edit, a resource that is null is removed: here from those of the script. */
+function fieldsBesideScript({ resources = {}, ...others }: UserFieldsBody) {
+  const fields = parseUserFields({ ...others, resources: withoutNulls(resources) });
+  const none = Object.fromEntries(Object.keys(resources).map((name) => [name, 0]));
+  return { ...fields, resources: { ...none, ...fields.resources } };
 }
 
 /** The messages never quote a value. */
@@ -92,7 +122,7 @@ function splitArray(body: unknown): { readonly array?: unknown; readonly others:
 }
 
 /** Clients that serialize every field of a struct send null for the unset ones. */
-export function withoutNulls(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
+export function withoutNulls<T>(fields: Readonly<Record<string, T>>): Record<string, T> {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 }
 

@@ -37,6 +37,14 @@ export const SubmitBody = Type.Object(
           "Variables that are stored only encrypted, never returned, and masked in the task's logs. For a `key`, only their names are compared.",
       }),
     ),
+    jobScript: Type.Optional(
+      Type.String({
+        description:
+          "The text of a script that the command runs. Its `#SBATCH`, `#PBS` or `#$` lines give defaults for the other fields. It is not stored. By default it is the command of a `bash_task` itself.",
+        maxLength: limits.jobScriptBytesMax,
+        examples: ["#!/bin/bash\n#SBATCH --time=10"],
+      }),
+    ),
     tags: Type.Optional(
       Type.Union([Type.Array(Type.String()), Type.String()], {
         description:

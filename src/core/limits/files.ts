@@ -126,6 +126,8 @@ export const fileLimits = {
   itemSourcesMax: 500,
   /** A larger source is not read, and is assumed to load the scripts of all other steps. */
   sourceBytesMax: 4 * 1024 * 1024,
+  /** Of a longer job script, only this much is searched for directives. */
+  jobScriptBytesMax: 64 * 1024,
   /** The newest half-written paths that each of their 256 records keeps, within `specBytesMax`. */
   unfinishedPathsMax: 400,
 } as const;

@@ -41,6 +41,8 @@ export type QueuedSubmission = Submission & {
   readonly directory?: LocalDirectory;
   /** Takes the place of `sealedEnvironment`. */
   readonly sealed?: FileReference;
+  /** From reading its job script. The response has them. */
+  readonly warnings?: readonly string[];
 };
 
 /** The part of a submission that is checked against its task type. */

@@ -3,6 +3,11 @@ import type { DataLink } from "../../core/data/task-data.ts";
 import { personRefusal, rootRefusal } from "../../core/driver/accounts.ts";
 import { isInContainer, optionsFor, tableOf } from "../../core/driver/choice.ts";
 import { crontabDriverName } from "../../core/driver/names.ts";
+import {
+  defaultJobVariables,
+  jobVariables,
+  nodeFileCode,
+} from "../../core/job-script/variables.ts";
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
 import { firstKnownAttempt } from "../../core/record/attempts.ts";
@@ -148,6 +153,7 @@ function planAllowedRun(
   const { variables: forShells, ...apart } = planShells(options, run, merged);
   const { own, gpuNames, hasDefaultMask } = planGpus(deps, run, {
     ...forShells,
+    ...jobVariables(spec, record.id, run.traits.usesDirectory ? directory : "."),
     ...merged,
     ...fixed,
   });
@@ -221,7 +227,11 @@ export function planCommand({ strictEnvironment }: EngineOptions, type: TaskType
   const script = first ? undefined : scriptFor(type, spec, merged);
   return {
     argv: script
-      ? withStdinAndCwd(argvOf(type.executor, script.command), spec, takesFunctions(spec))
+      ? withStdinAndCwd(
+          argvOf(type.executor, nodeFileCode(spec) + script.command),
+          spec,
+          takesFunctions(spec),
+        )
       : [],
     defaults: variables.defaults,
     merged: { ...merged, ...script?.variables },
@@ -232,7 +242,8 @@ export function planCommand({ strictEnvironment }: EngineOptions, type: TaskType
 /** The variables that the type, the task and the caller of `run --here` may replace. */
 export function weakVariables(options: EngineOptions, spec: TaskSpec): Environment {
   const ofNode = inheritedBy(options, spec);
-  return { ...defaultVariables(spec), ...ofNode, ...threadVariables(spec.resources, ofNode) };
+  const defaults = { ...defaultVariables(spec), ...defaultJobVariables(spec) };
+  return { ...defaults, ...ofNode, ...threadVariables(spec.resources, ofNode) };
 }
 
 /** The variables that describe only this machine, and that a container therefore lacks. */

@@ -4,10 +4,12 @@ import { driverFor, featuresOfContainer, rootRefusal } from "../../core/driver/a
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import {
+  jobScriptsFeature,
   pipelinesFeature,
   submittedFilesFeature,
   taskSecretsFeature,
 } from "../../core/features.ts";
+import { jobSystemOf } from "../../core/job-script/variables.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
@@ -131,6 +133,7 @@ export function requiredBy(submission: Submission): readonly string[] {
     ...featuresOfFields(submission),
     ...featuresOfFiles(submission.files),
     ...(submission.gang === undefined ? [] : ["gangs"]),
+    ...(jobSystemOf(submission.environment) ? [jobScriptsFeature] : []),
   ];
 }
 

@@ -58,28 +58,32 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
     const { author, rest } = splitAuthor(fields);
     const forPerson = onBehalfOf(request, person) ?? onBehalfOfAuthor(request, author);
     const api = forPerson ? control : controlFor(request, control);
+    const { settings, warnings } = await settingsOf(control, request, rest);
     const { schedule, ...saved } = await api.setSchedule(
       name,
-      { ...authoredBy(person, author, await settingsOf(control, request, rest)), ...forPerson },
+      { ...authoredBy(person, author, settings), ...forPerson },
       submitterOf(request),
       request.query,
     );
     return reply
       .code(saved.result === "created" ? 201 : 200)
-      .send({ ...editable(schedule), ...saved });
+      .send({ ...editable(schedule), ...saved, warnings: [...warnings, ...saved.warnings] });
   });
   serve(app, editSchedule, async (request) => {
+    let warnings: readonly string[] = [];
     const patch = withNotifyInTask(readJsonBody(request, '{"paused": true}'));
     const { schedule, ...saved } = await controlFor(request, control).editSchedule(
       request.params.name,
-      (before) => {
+      async (before) => {
         const patched = patchSchedule(toDefinitionView(before), patch);
         const { sealed, rest } = splitSealed(patched, patch, before.task.files);
-        return settingsOf(control, request, rest, sealed);
+        const parsed = await settingsOf(control, request, rest, sealed);
+        warnings = parsed.warnings;
+        return parsed.settings;
       },
       submitterOf(request),
     );
-    return { ...editable(schedule), ...saved };
+    return { ...editable(schedule), ...saved, warnings: [...warnings, ...saved.warnings] };
   });
   serve(app, removeSchedule, (request) =>
     controlFor(request, control).removeSchedule(request.params.name).then(editable),
@@ -110,14 +114,15 @@ async function settingsOf(
   request: FastifyRequest,
   body: unknown,
   sealed: readonly FileReference[] = [],
-): Promise<ScheduleSettings> {
-  const { definition, task, ...paused } = parseSchedule(body);
+): Promise<{ readonly settings: ScheduleSettings; readonly warnings: readonly string[] }> {
+  const { definition, task, warnings = [], ...paused } = parseSchedule(body);
   const uploads = await allUploads(
     controlFor(request, control),
     (body as { readonly task: unknown }).task,
   );
   const files = [...uploads, ...sealed];
-  return { definition: { ...definition, task: { ...task, files } }, ...paused };
+  const settings = { definition: { ...definition, task: { ...task, files } }, ...paused };
+  return { settings, warnings };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { sameData } from "../../../core/compare.ts";
 import { memberEnvironment } from "../../../core/group/member-records.ts";
 import { hexOf } from "../../../core/ids.ts";
+import { jobVariables } from "../../../core/job-script/variables.ts";
 import {
   type Manifest,
   type ManifestItem,
@@ -84,11 +85,12 @@ function planItem(
 ): ManifestItem {
   const { group, step, items } = source;
   const [index, item] = [items.indexAt(position + offset), items.at(position + offset)];
-  const { argv, merged, problem } = planCommand(options, plan.type, {
+  const ofItem = {
     ...spec,
     environment: memberEnvironment(group.decided.spec, step, spec.inherited, { index, item }),
     ...(spec.member && { member: { ...spec.member, index, item: item.text } }),
-  });
+  };
+  const { argv, merged, problem } = planCommand(options, plan.type, ofItem);
   const { columns, later } = group.decided.spec.progress?.tallies[source.number] ?? {};
   const cells = columns?.map((name) => [name, maskValue(name, item.variables[name] ?? "")]);
   const shownText = maskDerived(merged, false).variables["BLANKET_ITEM"] ?? item.text;
@@ -103,7 +105,8 @@ function planItem(
   if (problem !== undefined) return { ...own, problem };
   const { BLANKET_ITEM: _item, BLANKET_INDEX: _index, ...others } = merged;
   const fixed = [...plan.fixed, ...secretNamesOf(spec)];
-  const changed = Object.entries(others).filter(
+  const ofJob = jobVariables(ofItem, plan.request.id, plan.request.directory);
+  const changed = Object.entries({ ...ofJob, ...others }).filter(
     ([name, value]) => value !== plan.request.environment[name] && !fixed.includes(name),
   );
   return {

@@ -1,0 +1,52 @@
+// What the commands of a job script need from its batch system. A script goes on after a command
+// that is not found, or with an empty variable, and then often succeeds without doing its work.
+
+import type { BatchSystem } from "../driver/batch.ts";
+import { splitScript } from "../task-type/command-words.ts";
+import { otherLanguageOf } from "../task-type/shebang.ts";
+import { type JobScript, refusedLine } from "./read.ts";
+
+/** They start the job's work through the batch system. */
+const launcher = /^(?:srun|pbsdsh|qrsh)$/;
+
+/** `$NAME` or `${NAME…}`, unless it has a default or a test, as in `${NAME:-1}`. */
+const reference = /(?<!\\)\$(?:(\w+)|\{(\w+)(?!\w|:?[-=+?]))/g;
+
+/** In PBS and Grid Engine, TMPDIR is the job's own, and scripts empty it. */
+const ofSystem: Readonly<Record<BatchSystem, RegExp>> = {
+  slurm: /^SLURMD?_/,
+  pbs: /^(?:PBS_|TMPDIR$)/,
+  sge: /^(?:SGE_|PE_HOSTFILE$|TMPDIR$)/,
+};
+
+/** For a job outside its system. `set` has the variables that it gets. @throws FIELD_INVALID */
+export function assertRunsAlone({ text, system }: JobScript, set: readonly string[]): void {
+  if (otherLanguageOf(text) !== undefined) return;
+  const orDriver = `or pass --driver ${system}`;
+  for (const { program = "", words, isProse, start } of splitScript(text).calls) {
+    const line = () => text.slice(0, start).split("\n").length;
+    if (launcher.test(program)) {
+      const advice = `remove ${program} and its options, so that the command runs once, ${orDriver}`;
+      throw refusedLine(line(), `calls ${program}, which works only in a real job; ${advice}`);
+    }
+    // An empty value in the log does no harm.
+    if (isProse) continue;
+    const expanded = words.map((word) => word.replaceAll(/("[^"]*")|'[^']*'/g, "$1")).join(" ");
+    const name = Array.from(
+      expanded.matchAll(reference),
+      ([, bare, braced]) => bare ?? braced,
+    ).find((one = "") => ofSystem[system].test(one) && !set.includes(one) && !isHandled(one, text));
+    if (name === undefined) continue;
+    const example = name.endsWith("TMPDIR") ? `, as in ${name}=$(mktemp -d)` : " or with -e";
+    const advice = `set it in the script${example}, ${orDriver}`;
+    throw refusedLine(line(), `uses $${name}, which Blanket does not set; ${advice}`);
+  }
+}
+
+/** Whether the script assigns the variable, or tests whether it is empty. */
+function isHandled(name: string, text: string): boolean {
+  const code = text.replaceAll(/^\s*#.*/gm, "");
+  return new RegExp(String.raw`(?<![\w$])${name}:?=|\s-[dfnsvz] +"?\$?\{?${name}\b`).test(
+    code.replaceAll(/^\s*(?:echo|printf)\b.*/gm, ""),
+  );
+}
