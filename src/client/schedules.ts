@@ -19,6 +19,7 @@ type Amount = string | number;
 export type ScheduleTask = Pick<TemplateView, "type"> &
   Partial<Omit<TemplateView, "timeout" | "killGrace" | "resources" | "gpuMemory" | "gpuModel">> & {
     readonly secrets?: TaskSecrets;
+    readonly jobScript?: string;
     readonly timeout?: Amount;
     readonly killGrace?: Amount;
     readonly gpuMemory?: Amount;

@@ -18,6 +18,8 @@ export interface NewTask extends UserFieldsBody {
   readonly sealedEnvironment?: Readonly<Record<string, string>>;
   /** Variables that are stored only encrypted, and masked in the task's logs. */
   readonly secrets?: TaskSecrets;
+  /** The text of a script with `#SBATCH` lines. `submit` finds a local one by itself. */
+  readonly jobScript?: string;
   readonly tags?: readonly string[];
   /** Idempotency key: makes the submission safe to retry. */
   readonly key?: string;

@@ -44,13 +44,22 @@ export async function checkUploads(
   await refuseMisplaced(client, await findTask(), file);
 }
 
-/** The stored task, without the files that `changes` removes. */
+/**
+ * The stored task, without the files that `changes` removes.
+ * @throws FIELD_INVALID if `-f` changes the directives of its job script
+ */
 export async function changedTarget(
   client: Client,
   id: string,
   changes: Pick<RetryChanges, "files" | "environment">,
+  { file = [] }: Pick<UploadFlags, "file">,
 ): Promise<UploadTarget> {
-  const { type, files, defaultEnv } = await client.task(id);
+  const task = await client.task(id);
+  const { type, files, defaultEnv } = task;
+  if (type === "bash_task") {
+    const { assertUploadKeepsDirectives } = await import("../job-script/changed.ts");
+    assertUploadKeepsDirectives(task, changes.environment, file);
+  }
   const kept = files.filter(({ path }) => changes.files?.[path] !== null);
   return { type, files: kept, environment: [defaultEnv, changes.environment] };
 }

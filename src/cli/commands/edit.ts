@@ -90,7 +90,7 @@ export class Edit extends Command {
     const changes = readChanges(flags);
 
     const id = await resolveId(client, args.id);
-    await checkUploads(client, () => changedTarget(client, id, changes), flags);
+    await checkUploads(client, () => changedTarget(client, id, changes, flags), flags);
     const isByHand = Object.keys(changes).length === 0 && !flags.file && !flags["env-file"];
     const sent = flags.file && (await replacementIn(client, await client.task(id), flags.file));
     const edit = { ...changes, ...(sent?.file && { uploads: sent.file.fields.uploads }) };

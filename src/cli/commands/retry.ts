@@ -155,7 +155,7 @@ async function retryAll(
       : undefined,
     preview: previewOf(fromFile, changes),
     async change(client, id) {
-      await checkUploads(client, () => changedTarget(client, id, changes), flags);
+      await checkUploads(client, () => changedTarget(client, id, changes, flags), flags);
       const { task, steps } = await client
         .retryWith(id, await fromFile.changesFor(id, changes))
         .catch(async (error: unknown) => {

@@ -2,17 +2,19 @@ import { string } from "@oclif/core/args";
 
 import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
+import { withLocalScript } from "../../client/uploads/requests.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { withTypedCommand } from "../../present/task-name.ts";
 import { checkReportFlags, submitAndReport, reportFlags } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { shellLine, newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import type { EachFile } from "../groups/each-file.ts";
 import { groupFlags, readGroupFields, type GroupFlags } from "../groups/flags.ts";
+import { sayWarnings } from "../terminal/terminal.ts";
 
 const runFlags = {
   tags: {
@@ -49,11 +51,14 @@ const runFlags = {
   ...jsonFlag,
 } as const satisfies FlagTable;
 
+type Flags = GivenFlags<typeof runFlags>;
+
 export class Run extends Command {
   static override summary = "Run a shell command as a task.";
   static override description = [
     "The task starts in a new, empty directory on the node that runs it. Send files or directories there with -f, or use --cwd. The task's stdin is empty unless you pass --stdin. It has no time limit unless you pass --timeout.",
     "Multiple arguments are quoted, so the command receives them unchanged. A single argument runs as a shell command line and can contain pipes, && and variables. The task has the built-in type bash_task.",
+    "If the command is a local script with #SBATCH, #PBS or #$ lines, they set the name, timeout, GPUs, CPUs, memory and array. Flags override them. See docs/job-scripts.md.",
     "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. In the command, {} is the item as one safely quoted word. As in GNU parallel, {.} is the item without its extension, {/} its file name, {//} its directory, {/.} its file name without the extension, and {#} its number. With a table or a matrix, {1} is the first column and {NAME} the column NAME. If {} is the whole command or script, the item runs as a command line. Members also see $BLANKET_ITEM and $BLANKET_INDEX. See docs/arrays.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
   ].join("\n\n");
@@ -90,7 +95,12 @@ export class Run extends Command {
   };
 
   async run(): Promise<void> {
-    const { args, flags } = await this.parse(Run);
+    const { args, flags: given } = await this.parse(Run);
+    const jobScript = await jobScriptOf(args.command, given);
+    const flags =
+      jobScript === undefined
+        ? given
+        : (await import("../job-script/flags.ts")).withScriptArray(given, jobScript);
     const fields = { ...readNewTask(flags), ...readGroupFields(flags) };
     const detached = await detachedFields(flags, fields);
     if (Object.hasOwn(fields.environment ?? {}, "DEFAULT_COMMAND")) {
@@ -109,6 +119,7 @@ export class Run extends Command {
       ...fields,
       type: "bash_task",
       environment: { ...fields.environment, DEFAULT_COMMAND },
+      ...(jobScript !== undefined && { jobScript }),
     });
     let file: EachFile | undefined;
     if (flags.each !== undefined) {
@@ -118,13 +129,30 @@ export class Run extends Command {
     const { words, line } =
       fields.array === undefined
         ? { words: args.command, line: shellLine(args.command) }
-        : await fillIn(args.command, fields, flags, file);
+        : await fillIn(args.command, fields, flags, file, jobScript !== undefined);
     const task = { ...detached, ...taskOf(await lineToRun(client, line, flags)) };
     const here = flags.detach ? undefined : flags.here;
     if (!flags["dry-run"]) return submitAndReport(client, task, { ...flags, here }, file);
     const { plannedCommands, printPlanned } = await import("../groups/dry-run.ts");
-    await printPlanned(plannedCommands(words, fields, file), flags.json);
+    const print = () => printPlanned(plannedCommands(words, fields, file), flags.json);
+    return jobScript === undefined ? print() : previewJob(task, flags, print);
   }
+}
+
+/** The text of the job script that the command runs, if that is a local file. */
+async function jobScriptOf(command: readonly string[], flags: Flags) {
+  const cwd = flags.cwd ?? (flags.here ? "." : null);
+  const environment = { DEFAULT_COMMAND: shellLine(command) };
+  const task: NewTask = { type: "bash_task", environment, ...(cwd && { cwd }) };
+  return (await withLocalScript(task, flags.file)).jobScript;
+}
+
+async function previewJob(task: NewTask, flags: Flags, print: () => Promise<void>): Promise<void> {
+  const { planJob, sayOptions } = await import("../job-script/preview.ts");
+  const job = planJob(task, flags.each);
+  sayWarnings(job.warnings ?? []);
+  await print();
+  if (!flags.json) sayOptions(job);
 }
 
 async function lineToRun(
@@ -162,13 +190,15 @@ async function fillIn(
   fields: Omit<NewTask, "type">,
   flags: GroupFlags,
   file: EachFile | undefined,
+  isJobScript: boolean,
 ): Promise<{ readonly words: readonly string[]; readonly line: string }> {
   const { markColumns } = await import("../groups/column-placeholder.ts");
   const { checkColumnUses, checkItemUse } = await import("../groups/habits.ts");
   const { shellLineWithItem, typedLine } = await import("../groups/item-placeholder.ts");
   const header = file?.table ?? { columns: Object.keys(fields.array?.matrix ?? {}) };
   const words = markColumns(command, header);
-  checkItemUse(words, fields, flags);
+  // A job script reads its index from a variable.
+  if (!isJobScript || flags.array === undefined) checkItemUse(words, fields, flags);
   checkColumnUses(fields, flags, command, header);
   const line = shellLineWithItem(words, flags.array !== undefined);
   // With a key, the task must equal the one that an earlier release submitted.

@@ -10,8 +10,9 @@ import { argumentsOf, type Word } from "../flags/read-words.ts";
 import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { groupFlags, readGroupFields } from "../groups/flags.ts";
+import { type LocalJobScript, takeJobScript } from "../job-script/words.ts";
 import { submitLines } from "../task-list/submit-lines.ts";
-import { explainType, namesFile, sendIfFile } from "../type-file/word.ts";
+import { explainType, isStoredType, namesFile, sendIfFile } from "../type-file/word.ts";
 
 const submitFlags = {
   type: {
@@ -54,10 +55,11 @@ const submitFlags = {
 } as const satisfies FlagTable;
 
 export class Submit extends Command {
-  static override summary = "Submit a task from a type or a file.";
+  static override summary = "Submit a task from a type, a file or a job script.";
   static override description = [
     "A task type is a TOML file with a command, or with the steps of a workflow. See docs/task-types.md.",
     "A path such as ./flow.toml runs that file with its included files, and stores no type. After an edit, `blanket retry RUN -f flow.toml` repeats only what changed.",
+    "A script with #SBATCH, #PBS or #$ lines runs as under sbatch: a copy of it, in this directory and with this environment. With -f, it runs in a directory of its own. Flags override its lines. Its arguments follow its name, after -- if one starts with a dash. See docs/job-scripts.md.",
     "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. Members see $BLANKET_ITEM and $BLANKET_INDEX. See docs/arrays.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
     "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --each, --here, --dry-run, --wait, --follow or --get.",
@@ -65,6 +67,7 @@ export class Submit extends Command {
   ].join("\n\n");
   static override examples = [
     "blanket submit ./flow.toml --follow",
+    "blanket submit ./job.sh --timeout 2h",
     "blanket submit bash_task -e DEFAULT_COMMAND='make test'",
     "blanket submit python_hello -f data.csv:input/data.csv --wait",
     "blanket submit train -t gpu -e EPOCHS=3",
@@ -77,7 +80,7 @@ export class Submit extends Command {
   ];
   static override args = {
     type: wordArgument({
-      description: "A type from `blanket ls types`, or a file such as ./flow.toml.",
+      description: "A type from `blanket ls types`, or a file such as ./flow.toml or ./job.sh.",
     }),
   };
   static override flags = oclifFlags(submitFlags);
@@ -88,8 +91,12 @@ export class Submit extends Command {
     Result: ["name", "timeout", "wait", "follow", "get"],
   };
 
+  private script: LocalJobScript | undefined;
+
   /** Beside the TYPE argument, `-t` means tags, as it does for `run`. */
-  protected override interpret(words: readonly Word[]): readonly Word[] {
+  protected override interpret(all: readonly Word[]): readonly Word[] {
+    const { script, words } = takeJobScript(all);
+    this.script = script;
     const [type, surplus] = argumentsOf(words);
     if (surplus !== undefined && words.some(({ kind }) => kind === "end")) {
       throw new BlanketError(
@@ -119,6 +126,10 @@ export class Submit extends Command {
       );
     const { from } = flags;
     const type = typeOf(args.type, flags.type);
+    if (this.script && from === undefined && (await isMeant(this.script, flags))) {
+      const { submitJobScript } = await import("../job-script/submit.ts");
+      return submitJobScript(connect(flags), this.script, flags);
+    }
     const fields = { ...readNewTask(flags), ...readGroupFields(flags) };
     if (fields.array !== undefined)
       (await import("../groups/habits.ts")).checkHabits(fields, flags);
@@ -137,6 +148,11 @@ export class Submit extends Command {
     if (type === undefined) throw noType();
     await submitOne({ type, ...fields }, flags);
   }
+}
+
+/** A stored type keeps its name, but it takes no arguments. */
+async function isMeant({ path, rest }: LocalJobScript, flags: GivenFlags<typeof submitFlags>) {
+  return rest.length > 0 || !(await isStoredType(connect(flags), path));
 }
 
 async function submitOne(given: NewTask, flags: GivenFlags<typeof submitFlags>): Promise<void> {

@@ -68,10 +68,11 @@ export async function failureLines(
 }
 
 /** Returns undefined unless the group timed out, or ended with failed or cancelled members. */
-export function retryAdvice({ id, type, files, state, group }: TaskView): string | undefined {
+export function retryAdvice(task: TaskView): string | undefined {
+  const { id, state, group } = task;
   if (!group || !isFinal(state) || state === "SUCCESS") return undefined;
   if (group.failed + group.cancelled === 0 && state !== "TIMEDOUT") return undefined;
-  const command = `blanket retry ${shortId(id)}${resendFlags({ type, files })}`;
+  const command = `blanket retry ${shortId(id)}${resendFlags(task)}`;
   if (group.gang) return `To rerun the whole gang: ${command}`;
   const what = group.kind === "array" ? "rerun the members" : "resume at the steps";
   return `To ${what} that did not succeed: ${command}`;

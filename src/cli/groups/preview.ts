@@ -27,7 +27,7 @@ export async function previewAndReport(
   const { steps, warnings } = preview;
   const [first] = steps;
   const isWorkflow = first?.name !== "";
-  await print(isWorkflow ? stepTable(steps, task.type) : taskLines(preview, first));
+  await print(isWorkflow ? stepTable(steps, task.type) : taskLines(preview, first, task));
   const problems = steps.flatMap(({ name, problem }) =>
     problem === null ? [] : `the step ${name} would fail: ${problem.replace(/\.$/, "")}`,
   );
@@ -36,7 +36,8 @@ export async function previewAndReport(
   say(`would run ${size} of ${task.type}; nothing was submitted`);
 }
 
-function taskLines({ command }: SubmissionPreview, step: StepPreview): string {
+function taskLines(preview: SubmissionPreview, step: StepPreview, task: NewTask): string {
+  const command = task.jobScript ? String(task.environment?.["DEFAULT_COMMAND"]) : preview.command;
   const items = itemsText(step);
   const lines = [...(command?.trimEnd().split("\n") ?? []), ...(items ? [`items: ${items}`] : [])];
   return lines.map((line) => `${harmless(line)}\n`).join("");

@@ -2,6 +2,8 @@ import { canonicalZone } from "../../calendar/calendar.ts";
 import type { Upload } from "../../client/blobs.ts";
 import type { Client } from "../../client/client.ts";
 import type { SavedSchedule, ScheduleEdit as Edit } from "../../client/schedules.ts";
+import type { NewTask } from "../../client/submit.ts";
+import { withLocalScript } from "../../client/uploads/requests.ts";
 import { withoutSlashes } from "../../client/uploads/upload-word.ts";
 import { sameData } from "../../core/compare.ts";
 import { scheduleSourceOf } from "../../core/named/applied-type.ts";
@@ -97,6 +99,7 @@ export class ScheduleEdit extends Command {
       ...taskChanges(before, { ...flags, ...implied, type: file?.fields.type ?? type }, command),
       ...gangChange(before, flags),
       ...alertsReset(flags),
+      ...(await newJobScript(before, flags, command)),
     };
     const old = keptUploads(before, flags);
     const hasNewType = (file ?? type ?? command) !== undefined;
@@ -124,6 +127,16 @@ async function sendFile(
 ) {
   if (type !== undefined) return { file: await sendIfFile(client, type), words: flags.file };
   return replacementIn(client, { type: task.type, files: task.uploads ?? [] }, flags.file);
+}
+
+/** The node reads its directives, or refuses the edit if it has read others before. */
+async function newJobScript({ task }: ScheduleView, flags: Flags, command: string | undefined) {
+  const environment = command === undefined ? task.environment : { DEFAULT_COMMAND: command };
+  if (command === undefined && flags.file === undefined) return {};
+  const cwd = flags.cwd ?? task.cwd;
+  const asked: NewTask = { type: flags.type ?? task.type, environment, ...(cwd && { cwd }) };
+  const { jobScript } = await withLocalScript(asked, flags.file);
+  return jobScript === undefined ? {} : { jobScript };
 }
 
 function sayEffects(saved: SavedSchedule): void {

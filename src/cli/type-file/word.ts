@@ -13,9 +13,13 @@ import type { TypeFile } from "./send.ts";
 /** A stored type may be called `flow.toml`, and then keeps that name. */
 export async function namesFile(client: Client, word: string): Promise<boolean> {
   if (/[/\\]|^\.\.?$/.test(word)) return true;
-  if (!hasTypeExtension(word) || !isLocalFile(word)) return false;
-  if (!isTypeName(word)) return true;
-  return !(await client.taskType(word).catch(undefinedIf("TYPE_NOT_FOUND", "SCOPE_EXCEEDED")));
+  return hasTypeExtension(word) && isLocalFile(word) && !(await isStoredType(client, word));
+}
+
+export async function isStoredType(client: Client, word: string): Promise<boolean> {
+  if (!isTypeName(word)) return false;
+  const type = await client.taskType(word).catch(undefinedIf("TYPE_NOT_FOUND", "SCOPE_EXCEEDED"));
+  return type !== undefined;
 }
 
 /** Checks and uploads the file that `word` names. Undefined if it names a stored type. */

@@ -22,7 +22,7 @@ import {
 import { type NewTask, type SubmittedTask, withKey, submitTask, bodyOf } from "../submit.ts";
 import type { Declaring } from "./declared.ts";
 import type { UploadOptions, Send, SendOptions } from "./send-uploads.ts";
-import { type Files, withFiles, mergeUploads } from "./with-uploads.ts";
+import { type Files, listUploads, withFiles, mergeUploads } from "./with-uploads.ts";
 
 export type FileOptions = UploadOptions & { readonly files?: Files };
 
@@ -99,7 +99,8 @@ function createUpload(run: LongCall) {
 export function uploadRequests(run: LongCall): UploadRequests {
   const upload = createUpload(run);
   return {
-    submit(given, files = [], options) {
+    async submit(asked, files = [], options) {
+      const given = await withLocalScript(asked, files);
       const { key, type, tags, gpuMemory, gpuModel } = given;
       const resources =
         gpuMemory || gpuModel?.length ? { gpus: 1, ...given.resources } : given.resources;
@@ -118,8 +119,8 @@ export function uploadRequests(run: LongCall): UploadRequests {
       upload(
         { ...options, files },
         async () => [given],
-        ({ http, uploads }) => {
-          const task = bodyOf(adding(given, uploads));
+        async ({ http, uploads }) => {
+          const task = bodyOf(adding(await withLocalScript(given, files), uploads));
           return apiOf(http)("POST /submission/preview", {}, task, timeoutFor(task));
         },
       ),
@@ -135,8 +136,8 @@ export function uploadRequests(run: LongCall): UploadRequests {
       upload(
         { ...options, command: commandOf(schedule.task) },
         async () => [schedule.task],
-        ({ http, uploads }) => {
-          const task = adding(schedule.task, uploads);
+        async ({ http, uploads }) => {
+          const task = adding(await withLocalScript(schedule.task, options.files), uploads);
           return scheduleRequests(http).setSchedule(name, { ...schedule, task }, options);
         },
       ),
@@ -149,6 +150,18 @@ export function uploadRequests(run: LongCall): UploadRequests {
         return editSchedule(name, { ...edit, task } as ScheduleEdit);
       }),
   };
+}
+
+/** Adds the text of the job script that the command runs, if that is a local file. */
+export async function withLocalScript<
+  T extends Pick<NewTask, "environment" | "jobScript"> & { type: string; cwd?: string | null },
+>(task: T, files: Files = []): Promise<T> {
+  const command = task.type === "bash_task" ? commandOf(task) : undefined;
+  if (command === undefined || task.jobScript !== undefined) return task;
+  if (files.length === 0 && !task.cwd && !command.includes("/")) return task;
+  const { findJobScript } = await import("./job-script.ts");
+  const jobScript = findJobScript(command, listUploads(files), task.cwd ?? undefined);
+  return jobScript === undefined ? task : { ...task, jobScript };
 }
 
 function commandOf({ environment }: Pick<NewTask, "environment">): string | undefined {

@@ -15,10 +15,15 @@ export async function withFiles<T>(
   options: SendOptions,
   send: Send<T>,
 ): Promise<T> {
-  const given = [files].flat().flatMap(uploadsOf);
+  const given = listUploads(files);
   if (given.length === 0) return send({});
   const { sendUploads } = await import("./send-uploads.ts");
   return uploadingAgain(client, () => sendUploads(client, given, options, send));
+}
+
+/** @throws UPLOAD_INVALID, COMMAND_INVALID */
+export function listUploads(files: Files): readonly UploadFile[] {
+  return [files].flat().flatMap(uploadsOf);
 }
 
 function uploadsOf(file: Partial<UploadFile> | string | null): readonly UploadFile[] {
