@@ -72,6 +72,18 @@ def test_arrays_and_workflows(client):
     assert (run.logs(), (run.download("run") / "a/n").read_text()) == ("1\n2\n", "2\n")
 
 
+def test_a_job_script_gives_its_options_wherever_it_lies(client):
+    Path("jobs").mkdir()
+    Path("jobs/job 1").write_text("#SBATCH -t 5 -a 3-4\necho $SLURM_ARRAY_TASK_ID\n")
+    tasks = [
+        client.run(["bash", "job 1"], files=["jobs/job 1"]),
+        client.run("cd jobs && A=1 sh -e 'job 1'", files=["."]),
+        client.run("bash 'jobs/job 1'", here=True),
+    ]
+    assert {(task.wait().logs(), task.fields["timeout"]) for task in tasks} == {("3\n4\n", 300)}
+    assert client.run("cat 'job 1'", files=["jobs/job 1"]).fields["timeout"] == 0
+
+
 def test_packed_items_have_their_own_logs_and_folders_after_a_retry(client):
     line = (
         "i=$BLANKET_ITEM; printf é$i; printf e$i >&2; [ $i = 0 ] || echo $BLANKET_ATTEMPT > n; "

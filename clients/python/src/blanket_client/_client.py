@@ -16,6 +16,7 @@ from ._data_put import Source, put_files, put_results, route_of
 from ._declared import Declared, declared_paths
 from ._errors import BlanketError, Json, log, refusal
 from ._http import NODE_FAILURES, PATIENCE_SECONDS, Cluster, ask
+from ._job_script import with_job_script
 from ._options import TaskOptions, fields_of, with_caller, word_of
 from ._session import Session
 from ._settings import resolve
@@ -117,8 +118,10 @@ class Client(Session):
             return declared_paths(self.request, fields, read_keys(type) if own else None)
 
         command = str((fields.get("environment") or {}).get("DEFAULT_COMMAND", ""))
+        sources = sources_of(files)
+        fields = with_job_script(fields, command, sources)
         uploads = uploads_of(
-            sources_of(files), gitignore=gitignore, find_declared=find_declared, command=command
+            sources, gitignore=gitignore, find_declared=find_declared, command=command
         )
         for warning in warnings_of(uploads):
             self._warn_once(warning)

@@ -77,6 +77,7 @@ class TaskOptions(CallOptions, total=False):
     array: Mapping[str, Any] | None
     gang: int | None
     interactive: bool | None
+    job_script: str | None
     uploads: Sequence[Mapping[str, Any]] | None
 
 
