@@ -200,6 +200,20 @@ test("both commands agree on the other options", smoke, async ({ node, shell }) 
   );
 });
 
+test("an uploaded job script gives the task its options", smoke, async ({ open, node }) => {
+  const page = await open("submit");
+  await page.getByLabel("Command", { exact: true }).fill("./job.sh");
+  const buffer = Buffer.from('#!/bin/sh\n#SBATCH --time=5\ntest "$SLURM_NNODES" = 1\n');
+  await page
+    .locator("input[type=file]")
+    .setInputFiles({ name: "job.sh", mimeType: "text/plain", buffer });
+  await page.getByRole("button", { name: "Remove job.sh" }).waitFor();
+  await page.getByRole("button", { name: "Submit" }).click();
+  const id = await submittedId(page);
+  await node.reaches(id, "SUCCESS");
+  expect(await node.task(id)).toMatchObject({ timeout: 300 });
+});
+
 test(
   "an uploaded script can be run, also with the curl command",
   smoke,

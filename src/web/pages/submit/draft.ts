@@ -1,3 +1,4 @@
+import { jobScriptVariable } from "../../../core/job-script/variables.ts";
 import type { ListedUpload } from "../../../core/spec/file-reference.ts";
 import { isMasked, masked } from "../../../core/task-type/mask.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -90,6 +91,7 @@ function hasItems({ group }: TaskView): boolean {
 
 /** Outside a group, a variable such as `BLANKET_ITEM` comes from the user. */
 function isBlankets(name: string, { parent, step }: TaskView): boolean {
+  if (name === jobScriptVariable) return false;
   return name.startsWith("BLANKET_") && (parent !== null || step !== null);
 }
 

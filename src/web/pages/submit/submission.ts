@@ -1,8 +1,10 @@
 import { BlanketError } from "../../../core/errors.ts";
+import { directivePattern, scriptsRunBy } from "../../../core/job-script/find.ts";
+import { limits } from "../../../core/limits.ts";
 import { executableType } from "../../../core/spec/file-reference.ts";
 import { isMasked } from "../../../core/task-type/mask.ts";
 import type { VariableRow } from "../../task-form/changes.ts";
-import { type FormType, isCommand } from "../../task-form/form-type.ts";
+import { commandVariable, type FormType, isCommand } from "../../task-form/form-type.ts";
 import { optionNames, options, type OptionName, type Problems } from "../../task-form/options.ts";
 import { nested, optionAt, readOption } from "../../task-form/texts.ts";
 import { type Draft, type Upload } from "./draft.ts";
@@ -131,11 +133,23 @@ export function partName(path: string): string {
   return path === "data" ? "./data" : path;
 }
 
-export function requestBody(submission: Submission): object {
+/** The text of the job script that the command runs, if that is a file from this device. */
+export async function jobScriptOf({ type, environment, uploads }: Submission) {
+  const command = isCommand(type, commandVariable) ? environment[commandVariable] : undefined;
+  for (const { path } of scriptsRunBy(command ?? "")) {
+    const upload = uploads.find((one) => one.path === path.replace(/^\.\//, ""));
+    if (upload === undefined || !("content" in upload)) continue;
+    const text = await upload.content.slice(0, limits.jobScriptBytesMax).text();
+    if (directivePattern.test(text)) return text;
+  }
+  return undefined;
+}
+
+export function requestBody(submission: Submission, jobScript?: string): object {
   const parts = submission.uploads.filter((upload) => "content" in upload);
   if (parts.length === 0) return bodyOf(submission);
   const form = new FormData();
-  form.append("data", JSON.stringify(bodyOf(submission)));
+  form.append("data", JSON.stringify({ ...bodyOf(submission), jobScript }));
   for (const { path, content, executable } of parts)
     form.append(
       partName(path),

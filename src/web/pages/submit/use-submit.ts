@@ -8,7 +8,7 @@ import { api, messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { optionNames, options, type Problems } from "../../task-form/options.ts";
 import { toast } from "../../ui/overlays.tsx";
-import { problemsOf, requestBody, type Submission } from "./submission.ts";
+import { jobScriptOf, problemsOf, requestBody, type Submission } from "./submission.ts";
 
 /** Why the last submission failed. */
 export interface Refusal {
@@ -45,7 +45,8 @@ export function useSubmit(onSubmitted: () => void): Submitter {
     setBusy(true);
     setRefusal(undefined);
     try {
-      const body = requestBody(submission) as Body<"POST /task/"> | FormData;
+      const jobScript = await jobScriptOf(submission);
+      const body = requestBody(submission, jobScript) as Body<"POST /task/"> | FormData;
       const task = await api("POST /task/", {}, body);
       // Only a list of tasks has a list as its response.
       if (!("id" in task)) throw new Error("The node did not return the task.");
