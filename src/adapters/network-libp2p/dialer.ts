@@ -95,6 +95,7 @@ export function createDialer(deps: DialerDeps): Dialer {
   return {
     keepConnected: (peer, addresses, hostName) => {
       if (peer === self) return;
+      // The peer has ranked its addresses so that every kind survives this cut.
       keepConnected(state, peer, addresses.slice(0, limits.peerAddressesMax), hostName);
     },
     abandon(peer) {

@@ -1,3 +1,7 @@
+import { isLoopback } from "../../core/membership/addresses.ts";
+
+export { isLoopback };
+
 /** Where nodes reach each other, taken from a multiaddr over TCP. */
 export interface PeerAddress {
   /** An IP address without brackets, or a name. */
@@ -14,13 +18,6 @@ export function peerAddressOf(multiaddr: string): PeerAddress {
 /** An address as people write it: `192.168.1.20:8774`, `[::1]:8774`. */
 export function showPeerAddress({ host, port }: PeerAddress): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
-/** Whether only programs on the same machine reach an IP address. */
-export function isLoopback(address: string): boolean {
-  // A socket for both families shows IPv4 callers so.
-  const plain = address.replace(/^::ffff:/i, "");
-  return plain === "::1" || /^127(?:\.\d{1,3}){3}$/.test(plain);
 }
 
 export function isLoopbackAddress(multiaddr: string): boolean {

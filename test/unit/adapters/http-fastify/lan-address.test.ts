@@ -1,12 +1,14 @@
 import { expect, test } from "vitest";
 
 import { lanUrl } from "../../../../src/adapters/http-fastify/web/lan-address.ts";
+import { readOwnAddresses } from "../../../../src/config/own-addresses.ts";
 
 const at = (address) => [{ address, family: "IPv4", internal: false }];
+const interfaces = { wg0: at("10.8.0.2"), eth1: at("10.0.0.1"), wlan0: at("192.168.1.20") };
+const route = "Iface\tDestination\t\nwg0\t00000000\t\neth1\t0000000A\t\nwlan0\t00000000\t\n";
 const machine = {
   name: "rabbit",
-  interfaces: { wg0: at("10.8.0.2"), eth1: at("10.0.0.1"), wlan0: at("192.168.1.20") },
-  routes: "Iface\tDestination\t\nwg0\t00000000\t\neth1\t0000000A\t\nwlan0\t00000000\t\n",
+  addresses: readOwnAddresses(interfaces, (table) => (table === "route" ? route : "")),
 };
 
 test.each([

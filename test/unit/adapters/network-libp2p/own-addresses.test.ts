@@ -13,7 +13,6 @@ test.each([
 ])("a node announces %s", (_what, listening, announced) => {
   const addresses = (hosts: string) =>
     hosts.split(" ").map((host) => `/ip${host.includes(":") ? 6 : 4}/${host}/tcp/8774`);
-  expect(toAnnounce(addresses(listening), () => ["fd00::77", "fd00::78"])).toEqual(
-    addresses(announced),
-  );
+  const own = ["fd00::77", "fd00::78"].map((host) => ({ host, isUnstable: true }));
+  expect(toAnnounce(addresses(listening), own)).toEqual(addresses(announced));
 });
