@@ -1,3 +1,4 @@
+import { sameData } from "../../core/compare.ts";
 import { hexOf, type NodeId } from "../../core/ids.ts";
 import type { RpcResponse, RpcRequest } from "../../core/peer/rpc.ts";
 import type { NetworkListener, BulkHandler } from "../../ports/network.ts";
@@ -119,6 +120,13 @@ const tooLarge: RpcResponse = {
   details: {},
 };
 
+/** A lone node runs no timer that would notice a new address, such as that of a VPN. */
+function announceNewAddresses({ ports, options, members, announce }: ClusterDeps): void {
+  if (!members.isAlone()) return;
+  const announced = members.find(options.nodeId)?.member.addresses;
+  if (!sameData(announced, ports.network.addresses())) announce();
+}
+
 function createListener(deps: ClusterDeps): NetworkListener {
   const { ports, members, membership, broadcast, antiEntropy } = deps;
   /** How many connections each peer has had. */
@@ -137,6 +145,7 @@ function createListener(deps: ClusterDeps): NetworkListener {
     connected(peer) {
       connections.set(peer, (connections.get(peer) ?? 0) + 1);
       broadcast.forget(peer);
+      announceNewAddresses(deps);
       membership.step({ kind: "connected", peer });
       antiEntropy.scheduleSync(peer);
       deps.leases.onConnected(peer);
