@@ -60,10 +60,12 @@ export interface Network {
   start(): Promise<void>;
   /** Gives peers up to 1 s to read the messages already sent. The listener is not called again. */
   stop(): Promise<void>;
-  /** The multiaddrs at which peers can dial this node, without its peer id. */
+  /** The multiaddrs at which peers can dial this node, best first and without its peer id. */
   addresses(): readonly string[];
   /** The host at the other end of the direct connection to this peer; undefined without one. */
   remoteHost(peer: NodeId): string | undefined;
+  /** The host at this node's end of that connection. */
+  localHost(peer: NodeId): string | undefined;
   /** The member that relays the connection to this peer; undefined if it is direct or absent. */
   relayOf(peer: NodeId): NodeId | undefined;
   /**

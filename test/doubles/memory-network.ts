@@ -166,6 +166,7 @@ export function createMemoryNetworks(
         attempt(self, target);
       },
       remoteHost: () => undefined,
+      localHost: () => undefined,
       relayOf: () => undefined,
       useSecrets: () => undefined,
       abandon(peer) {

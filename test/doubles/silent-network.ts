@@ -9,6 +9,7 @@ export function createSilentNetwork(): Network {
     addresses: () => [],
     keepConnected: () => undefined,
     remoteHost: () => undefined,
+    localHost: () => undefined,
     relayOf: () => undefined,
     useSecrets: () => undefined,
     abandon: () => undefined,

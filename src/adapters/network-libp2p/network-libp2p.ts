@@ -14,7 +14,7 @@ import { publishFrame } from "./gossip/publish.ts";
 import { createHandshakeSecrets } from "./handshake-secrets.ts";
 import { toAnnounce } from "./own-addresses.ts";
 import { createRefusals, type Refusals } from "./refusals.ts";
-import { relayOf, remoteHostOf } from "./relay/circuit-address.ts";
+import { localHostOf, relayOf, remoteHostOf } from "./relay/circuit-address.ts";
 
 export interface Libp2pDeps {
   readonly clock: Clock;
@@ -85,6 +85,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
     },
     addresses: () => addressesOf(options, parts),
     remoteHost: (peer) => remoteHostOf(parts?.links.get(peer)?.connection),
+    localHost: (peer) => localHostOf(parts?.links.get(peer)?.connection),
     relayOf: (peer) => relayOf(parts?.links.get(peer)?.connection),
     useSecrets(valid, members) {
       secrets.set(valid, members);

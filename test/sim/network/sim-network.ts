@@ -152,6 +152,7 @@ function portOf(state: State, station: Station, address: () => string): Network 
     addresses: () => [address()],
     keepConnected: (peer, addresses) => seekFrom(state, station, peer, addresses),
     remoteHost: () => undefined,
+    localHost: () => undefined,
     relayOf: (peer) => station.ends.get(peer)?.relay?.id,
     useSecrets(secrets, members) {
       station.secrets = secrets;

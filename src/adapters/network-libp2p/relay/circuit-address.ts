@@ -1,3 +1,5 @@
+import type { Socket } from "node:net";
+
 import type { Connection } from "@libp2p/interface";
 
 import type { NodeId } from "../../../core/ids.ts";
@@ -23,4 +25,14 @@ export function isDirect(connection: Connection | undefined): connection is Conn
 /** The host at the other end. A relayed connection does not reveal it. */
 export function remoteHostOf(connection: Connection | undefined): string | undefined {
   return isDirect(connection) ? connection.remoteAddr.toString().split("/")[2] : undefined;
+}
+
+/** The parts of the pinned version's class that its interface omits. */
+type TcpConnection = Connection & { readonly maConn?: { readonly socket?: Socket } };
+
+/** The host at this end of a direct connection. */
+export function localHostOf(connection: TcpConnection | undefined): string | undefined {
+  if (!isDirect(connection)) return undefined;
+  // A socket for both families shows an IPv4 address with this prefix.
+  return connection.maConn?.socket?.localAddress?.replace(/^::ffff:(?=\d+\.)/, "");
 }

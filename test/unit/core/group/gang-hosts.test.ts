@@ -2,10 +2,12 @@ import { expect, test } from "vitest";
 
 import { chooseHosts } from "../../../../src/core/gang/hosts.ts";
 
-const node = (hosts: string, connected?: string) => ({
+const node = (hosts: string, connected?: string, connectedFrom?: string) => ({
   announced: hosts.split(" ").map((host) => `/ip4/${host}/tcp/8774`),
   connected,
+  connectedFrom,
 });
+const self = (hosts: string) => ({ ...node(hosts), isSelf: true });
 
 test.each([
   [
@@ -42,6 +44,45 @@ test.each([
     "IPv6 if only a bridge has IPv4",
     [node("172.17.0.1 fd00::1"), node("172.17.0.1 fd00::2", "fd00::2")],
     ["fd00::1", "fd00::2"],
+  ],
+  [
+    "the own end of the connection, although another address looks closer",
+    [self("172.20.5.1 10.1.2.10"), node("172.20.5.20", "172.20.5.20", "10.1.2.10")],
+    ["10.1.2.10", "172.20.5.20"],
+  ],
+  [
+    "the VPN between two homes that have the same subnet",
+    [self("192.168.1.10 100.64.0.1"), node("192.168.1.20 100.99.7.2", "100.99.7.2", "100.64.0.1")],
+    ["100.64.0.1", "100.99.7.2"],
+  ],
+  [
+    "each node's best address if no connection is direct",
+    [self("10.1.2.10 172.17.0.1"), node("172.20.5.20 172.18.0.1")],
+    ["10.1.2.10", "172.20.5.20"],
+  ],
+  [
+    "the bridge of a host whose container is the other node",
+    [self("10.1.2.10 172.17.0.1"), node("172.17.0.2", "172.17.0.2", "172.17.0.1")],
+    ["172.17.0.1", "172.17.0.2"],
+  ],
+  [
+    "no bridge that only connects two nodes of one machine",
+    [
+      self("10.1.2.10 172.17.0.1"),
+      node("10.1.2.10 172.17.0.1", "172.17.0.1", "172.17.0.1"),
+      node("172.20.5.20"),
+    ],
+    ["10.1.2.10", "10.1.2.10", "172.20.5.20"],
+  ],
+  [
+    "one address for two nodes of a machine, if one listens only there",
+    [node("10.1.2.10 172.17.0.1"), node("10.1.2.10")],
+    ["10.1.2.10", "10.1.2.10"],
+  ],
+  [
+    "the advertised name, not the own end of the connection",
+    [self("a.example.org"), node("192.0.2.7", "192.0.2.7", "10.0.0.1")],
+    ["a.example.org", "192.0.2.7"],
   ],
   [
     "loopback if there is nothing else",
