@@ -128,11 +128,14 @@ function problemsOf(deps: StatusApiDeps): readonly string[] {
   ];
 }
 
-function whyJoining({ members, releaseGate }: StatusApiDeps): string {
+function whyJoining({ members, releaseGate, options }: StatusApiDeps): string {
   if (!members.isAlone()) return "it has just joined and is syncing with the cluster";
   if (releaseGate.refused().length > 0)
     return `the cluster that it is joining runs a release before ${baselineRelease.version}`;
-  return "it has not reached any node of the cluster that it is joining; the address or secret may be wrong";
+  const shown = options.seeds.slice(0, limits.tokenAddressesMax);
+  const moreCount = options.seeds.length - shown.length;
+  const tried = shown.join(", ") + (moreCount > 0 ? ` and ${moreCount} more` : "");
+  return `it has not reached any node of the cluster that it is joining, and has tried ${tried}; a firewall may block the port, or the address or secret may be wrong`;
 }
 
 function damageMessage(damaged: number): string {

@@ -31,6 +31,16 @@ it("two that know each other wait for its hello", async () => {
   expect(await isSyncing()).toBe(false);
 });
 
+it("one that reaches nobody names the addresses that it has tried", async () => {
+  const { machines, ...cluster } = await startVirtualCluster({ rabbit: {}, otter: {} });
+  machines.rabbit.killDaemon();
+  machines.otter.killDaemon();
+  machines.otter.loseDisk();
+  await cluster.start("otter");
+  const { problems } = await cluster.ask("otter", async (control) => control.status());
+  expect(problems).toEqual([expect.stringContaining("/ip4/10.0.0.1/tcp/8774")]);
+});
+
 it("one that has met nobody waits on after its own former self was removed", async () => {
   let isMute = false;
   const { machines, ...cluster } = await startVirtualCluster({
