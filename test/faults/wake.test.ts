@@ -65,6 +65,7 @@ test("add refuses a machine without a wired interface, and otherwise announces i
 test("doctor names logind's refusal, until the manual's rule allows it", async () => {
   await eventually("doctor warns", async () => (await doctor()).includes("for the user ada"));
   expect(await doctor()).toContain("org.freedesktop.login1.inhibit-block-sleep");
+  expect(await doctor()).toContain("/etc/polkit-1/rules.d/50-blanket.rules");
   await allowInhibitor(desktop());
   await eventually("it is allowed", async () => !(await doctor()).includes("inhibit"), waitMs);
 });

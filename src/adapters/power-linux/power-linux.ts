@@ -9,6 +9,7 @@ import { wiredInterfaces } from "../../config/wired-interfaces.ts";
 import { orUndefined } from "../../core/errors.ts";
 import type { WiredInterface } from "../../core/membership/member.ts";
 import type { Power, SleepInhibitor } from "../../ports/power.ts";
+import { findPolkitRuleFile } from "./polkit.ts";
 
 /** The usual port. A network card looks only at the payload. */
 const discardPort = 9;
@@ -63,11 +64,24 @@ async function sendMagicPacket(other: WiredInterface): Promise<void> {
   }
 }
 
+/** Only this machine can tell `doctor` which format of rules its polkit reads. */
+async function inhibitSleep(): Promise<SleepInhibitor> {
+  try {
+    return await takeInhibitor();
+  } catch (error) {
+    const file = await findPolkitRuleFile();
+    if (file === undefined || !(error instanceof Error)) throw error;
+    throw new Error(`${error.message}, and the rule file for its polkit is ${file}`, {
+      cause: error,
+    });
+  }
+}
+
 /**
  * The shell starts once the lock is taken, and ends with its stdin, so a crash releases the lock.
  * It does not inhibit `idle`, which would keep some desktops from locking the screen.
  */
-function inhibitSleep(): Promise<SleepInhibitor> {
+function takeInhibitor(): Promise<SleepInhibitor> {
   const lock = ["--what=sleep", "--mode=block", "--who=Blanket", "--why=A task is running"];
   const child = spawn("systemd-inhibit", [...lock, "/bin/sh", "-c", "echo; read -r line"]);
   const release = (): void => void child.stdin.destroy();
