@@ -16,6 +16,8 @@ export interface Account extends UnixUser {
 
 /** The exit code of getent(1) for a key that does not exist. */
 const notFound = 2;
+/** The same of id(1). */
+const noSuchUser = 1;
 
 /** Runs a system program, independent of the node's PATH. */
 export async function systemOutput(program: string, args: readonly string[]): Promise<string> {
@@ -34,9 +36,20 @@ async function entryOf(database: string, key: string): Promise<readonly string[]
   }
 }
 
-/** @throws if the database cannot be queried */
-export async function findAccount(user: string): Promise<Account | undefined> {
-  const entry = await entryOf("passwd", user);
+/** getent(1) takes any digits for a uid. id(1) first tries them as a name, such as a student number. */
+async function passwdKeyOf(user: string | number): Promise<string> {
+  if (typeof user === "number" || !/^\d+$/.test(user)) return String(user);
+  try {
+    return await systemOutput("id", ["-u", "--", user]);
+  } catch (error) {
+    if ((error as { readonly code?: unknown }).code === noSuchUser) return user;
+    throw error;
+  }
+}
+
+/** `user` is a name, or as a number a uid. @throws if the database cannot be queried */
+export async function findAccount(user: string | number): Promise<Account | undefined> {
+  const entry = await entryOf("passwd", await passwdKeyOf(user));
   if (entry === undefined) return undefined;
   const [name = "", , userId, groupId, , home = "", shell] = entry;
   const groupIds = (await systemOutput("id", ["-G", "--", name])).split(" ").map(Number);

@@ -119,7 +119,7 @@ function findFiles(options: ServiceOptions, environment: Environment, places: Pl
 async function accountName(runAs: string | undefined): Promise<string> {
   if (runAs === undefined) {
     const { uid } = statSync(root);
-    return (uid === 0 ? undefined : (await findAccount(String(uid)))?.name) ?? "blanket";
+    return (uid === 0 ? undefined : (await findAccount(uid))?.name) ?? "blanket";
   }
   if (/^\w[\w.@-]*$/.test(runAs)) return runAs;
   throw invalidFlag("--run-as", runAs, "use the name of a user account");

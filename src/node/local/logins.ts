@@ -69,7 +69,7 @@ export function createLogins(
 async function lookUp(directory: Directory, user: LinkUser, right: Right): Promise<Standing> {
   const found = await Promise.all(right.groups.map((group) => directory.findGroupId(group)));
   const groupIds = found.filter((id) => id !== undefined);
-  const account = await directory.findAccount(String(user.userId));
+  const account = await directory.findAccount(user.userId);
   if (account === undefined) {
     const inFile = await Promise.all(groupIds.map((id) => directory.isInFile("group", id)));
     const isDirectoryUp = inFile.includes(false);

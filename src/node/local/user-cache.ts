@@ -41,6 +41,6 @@ function ownUser(): UnixUser {
 }
 
 async function findUser(userId: number): Promise<UnixUser> {
-  const account = await findAccount(String(userId)).catch(() => undefined);
+  const account = await findAccount(userId).catch(() => undefined);
   return account ?? { userId, name: String(userId), groupIds: [] };
 }

@@ -39,7 +39,7 @@ export async function findRunning(request: Addition & Place): Promise<Running | 
     dataDirectory,
     configFile: statSync(configFile, { throwIfNoEntry: false })?.isFile() ? configFile : undefined,
     variables: Object.fromEntries(variables),
-    account: isSystem ? (await findAccount(String(userId ?? 0)))?.name : undefined,
+    account: isSystem ? (await findAccount(userId ?? 0))?.name : undefined,
   };
   return { layout, settings: { ...typesOf(called, prefix), ...givenSettings(called) } };
 }
