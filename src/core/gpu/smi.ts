@@ -74,15 +74,23 @@ export function withInstances(cards: readonly SmiCard[], list: string): readonly
   });
 }
 
-/** A profile such as `1g.10gb` has the size, rounded to whole gigabytes. */
-function instanceOf(card: SmiCard, profile: string, uuid: string): SmiCard {
+/**
+ * A profile such as `1g.10gb` has the size, rounded to whole gigabytes. `1c.3g.20gb` is one of three
+ * compute slices that share those 20 GB, so it gets a third.
+ */
+function memoryBytesOf(profile: string): number | undefined {
   const gigabytes = numberOf(/\.(\d{1,4})gb/.exec(profile)?.[1]);
+  const [, slices = "1", slicesTotal = "1"] = /^([1-9])c\.([1-9])g\./.exec(profile) ?? [];
+  return gigabytes && Math.floor((gigabytes * 1e9 * Number(slices)) / Number(slicesTotal));
+}
+
+function instanceOf(card: SmiCard, profile: string, uuid: string): SmiCard {
   return {
     ...card,
     uuid,
     parentUuid: card.uuid,
     model: `${card.model ?? "NVIDIA"} MIG ${profile}`.slice(-limits.gpuNameCharactersMax),
-    memoryBytesTotal: gigabytes && gigabytes * 1e9,
+    memoryBytesTotal: memoryBytesOf(profile),
     memoryBytes: undefined,
     load: undefined,
     isMig: false,

@@ -32,6 +32,13 @@ it.each([undefined, "0,MIG-1-0,MIG-1-1"])("offers instances with the mask %s", a
   expect(placed()).toEqual(["MIG-1-1", "MIG-1-0"]);
 });
 
+it("divides the memory that compute instances share", async () => {
+  await start({ cards: [{ isMig: true, instances: ["1c.4g.20gb", "1c.4g.20gb", "2c.4g.20gb"] }] });
+  for (const gpuMemory of [18e9, 10e9, 6e9, 5e9])
+    await world.submit({ resources: { gpus: 1 }, gpuMemory });
+  expect(placed()).toEqual(["MIG-0-2", "MIG-0-0"]);
+});
+
 it.each([{ capacity: configured }, masked("0")])("obeys the config %j", async (options) => {
   await start({ cards: [divided] }, options);
   expect(await ids()).toEqual(["0"]);
