@@ -4,6 +4,7 @@ import { withheldSlots } from "../../core/membership/health.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import { toRoomView } from "../../core/resources/room.ts";
+import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { NamedGaugeName, PeerGaugeName } from "../../ports/metrics.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
@@ -36,6 +37,8 @@ interface GaugesDeps {
 
 export function declareGauges({ ports, session, replica, votes, workers, runs }: GaugesDeps): void {
   const { metrics, host } = ports;
+  // Prometheus sees no increase in the first sample of a series, so each must start at 0.
+  for (const state of taskStates.filter(isFinal)) metrics.count("tasks_ended_total", [state], 0);
   metrics.gauge("tasks_open", () => replica.rows.bucket("open").length);
   metrics.gauge("tasks_running", () => runs.count());
   metrics.gauge("tasks_known", () => replica.rows.size());

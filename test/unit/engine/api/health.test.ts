@@ -33,6 +33,12 @@ it("shows round-trip time, clock, and when the tasks were last the same", async 
   }
 });
 
+it("has a count of failed tasks before the first one fails", async () => {
+  const lines = (await cluster.machines.rabbit.metrics().text()).split("\n");
+  for (const state of ["ERROR", "TIMEDOUT", "LOST"])
+    expect(lines).toContain(`tasks_ended_total{${state}} 0`);
+});
+
 it("counts news that did not come, and makes up for them", async () => {
   cluster.weather.mishaps.lost = 0.5;
   const ids: string[] = [];
