@@ -240,7 +240,7 @@ async function resolved(deps: TaskApiDeps, { folded, ...filter }: TaskFilter): P
   const { lookup, plans } = deps;
   if (folded && (filter.parent ?? filter.ids ?? filter.search) !== undefined)
     throw new BlanketError(
-      "FIELD_INVALID",
+      "QUERY_INVALID",
       "folded cannot be combined with ids, parent or search.",
       { field: "folded" },
     );

@@ -21,6 +21,8 @@ export interface OperationCases {
   readonly boundary: Case;
   /** Where what it takes or answers has another form too. */
   readonly other?: Case;
+  /** Parameters that are valid only apart. */
+  readonly combined?: Case;
 }
 
 /** Where there is nothing to say but the path. */

@@ -33,6 +33,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/?states=RUNING", "QUERY_INVALID"],
     boundary: ["/task/?cursor=1-2", "QUERY_INVALID"],
     other: ["/task/?count=1", 200],
+    combined: ["/task/?folded=true&search=x", "QUERY_INVALID"],
   },
   "GET /task/{id}": {
     right: ["/task/SUCCESS", 200],
@@ -100,6 +101,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     right: ["/failures?types=bash_task", 200],
     wrong: ["/failures?limit=10", "QUERY_INVALID"],
     boundary: ["/failures?states=SUCCESS", 200],
+    combined: ["/failures?folded=true&search=x", "QUERY_INVALID"],
   },
   "GET /task/archived": {
     right: ["/task/archived?states=SUCCESS&limit=10", 200],
