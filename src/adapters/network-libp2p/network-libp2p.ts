@@ -6,7 +6,7 @@ import type { BroadcastFrame, PeerMessage } from "../../core/peer/message.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
-import type { BulkHandler, Network, NetworkListener } from "../../ports/network.ts";
+import type { BulkHandler, Network, NetworkListener, NetworkStatus } from "../../ports/network.ts";
 import type { Random } from "../../ports/random.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import { askInBulk } from "./bulk-streams.ts";
@@ -102,12 +102,20 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
         publishing = broadcast({ ...deps, refusals }, parts, members, message);
     },
     request: (...request) => ask(parts, ...request),
-    status: () => ({
-      addresses: addressesOf(options, parts),
-      connected: parts?.links.peers() ?? [],
-      seeds: parts?.dialer.seeds() ?? [],
-      ...refusals.counts(),
-    }),
+    status: () => statusOf(options, refusals, parts),
+  };
+}
+
+function statusOf(
+  options: Libp2pOptions,
+  refusals: Refusals,
+  parts: Parts | undefined,
+): NetworkStatus {
+  return {
+    addresses: addressesOf(options, parts),
+    connected: parts?.links.peers() ?? [],
+    seeds: parts?.dialer.seeds() ?? [],
+    ...refusals.counts(),
   };
 }
 
