@@ -75,6 +75,6 @@ it("lists the instances of a MIG card, and fails if it cannot", async () => {
   expect(await read()).toEqual(failed("MIG"));
   const instances = ["1g.10gb+me", "1c.3g.40gb"];
   writeNvidiaSmi(PATH, { cards: [{}, { isMig: true, instances }] });
-  const sizes = [{ memoryBytesTotal: 10e9 }, { memoryBytesTotal: 40e9 }];
+  const sizes = [{ memoryBytesTotal: 10e9 }, { memoryBytesTotal: 13_333_333_333 }];
   expect(await read()).toMatchObject({ cards: [{}, { instances: sizes }] });
 });
