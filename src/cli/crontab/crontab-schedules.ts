@@ -12,13 +12,21 @@ export interface ImportOptions {
   readonly isDryRun?: boolean;
   /** The name of the importing node. */
   readonly node: string;
+  /** The node whose jobs the import updates, if that is another. */
+  readonly home?: string;
+  /** The files and directories of the command line. */
+  readonly paths?: readonly string[];
   /** The file's base name, `stdin`, or the value of `--source`. */
   readonly origin: string;
   /** `HOST:PATH`, or the value of `--source`. Undefined for a pipe. */
   readonly source?: string | undefined;
   /** For entries without `CRON_TZ`. */
   readonly timezone: string;
+  /** The zone comes from `--tz`, and so replaces that of the last import. */
+  readonly isZoneAsked?: boolean;
   readonly isAnywhere: boolean;
+  /** `--pin` */
+  readonly isPinAsked?: boolean;
   /** Runs an entry even if the node's user is not the entry's. */
   readonly ignoresUser: boolean;
   /** It writes type files, and changes no schedule. */
@@ -36,10 +44,11 @@ export interface TitledEntry extends CrontabEntry {
 export type Existing = Pick<
   ScheduleView,
   "name" | "when" | "timezone" | "title" | "task" | "source" | "paused" | "updatedAt"
-> & {
-  /** For an adopted job: the stem of a line with its type's command. */
-  readonly stemInFile?: string;
-};
+> &
+  Pick<ScheduleView, "jitter" | "catchUpWindow" | "nodes"> & {
+    /** For an adopted job: the stem of a line with its type's command. */
+    readonly stemInFile?: string;
+  };
 
 /** A guess at the first program, after any `cd`. It identifies a job, and is not for display. */
 export function programOf(command: string): string {

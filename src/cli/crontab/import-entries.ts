@@ -4,13 +4,17 @@ import type { Crontab, CrontabEntry, CrontabError, CrontabNote } from "../../cal
 import type { SavedSchedule } from "../../client/schedules.ts";
 import { BlanketError, errorKinds, orUndefined } from "../../core/errors.ts";
 import { forEachId } from "../actions/for-each-id.ts";
-import type { Existing, ImportOptions } from "./crontab-schedules.ts";
-import { type NamedEntry, nameEntries } from "./name-entries.ts";
+import type { ImportOptions } from "./crontab-schedules.ts";
+import type { Change } from "./merge-entry.ts";
+import type { NamedEntry } from "./name-entries.ts";
+import { planImport, type PlannedEntry, type Target } from "./plan-import.ts";
 
 export interface ImportedEntry extends CrontabEntry {
   readonly name?: string;
   /** Absent in a dry run. */
   readonly result?: SavedSchedule["result"];
+  /** How its schedule changes. Absent for a new job. */
+  readonly changes?: readonly Change[];
 }
 
 export interface Imported extends Crontab {
@@ -19,19 +23,12 @@ export interface Imported extends Crontab {
   readonly stale: readonly string[];
 }
 
-/** The node that gets the jobs. */
-export interface Target {
-  /** Undefined if no node responds, which only a dry run accepts. */
-  readonly taskUser: string | undefined;
-  readonly existing: readonly Existing[];
-  /** The names that this import has given so far. */
-  readonly taken: Set<string>;
-}
-
 /** Stores one job. */
 export type SaveEntry = (
-  named: NamedEntry,
-) => Promise<Partial<Pick<SavedSchedule, "result" | "warnings" | "task">>>;
+  planned: PlannedEntry,
+) => Promise<
+  Partial<Pick<SavedSchedule, "result" | "warnings" | "task">> & Pick<ImportedEntry, "changes">
+>;
 
 /** Saves each entry. A failed entry becomes an error and does not stop the rest. */
 export async function importEntries(
@@ -40,11 +37,11 @@ export async function importEntries(
   options: ImportOptions,
   save: SaveEntry,
 ): Promise<Imported> {
-  const { named, stale } = nameEntries(crontab.entries, target.existing, options, target.taken);
+  const { planned, stale } = planImport(crontab.entries, target, options);
   const entries: ImportedEntry[] = [];
   const errors = [...crontab.errors];
   const warnings = [...crontab.warnings];
-  const wanted = new Map(named.map((one) => [one.name, one]));
+  const wanted = new Map(planned.map((one) => [one.name, one]));
   await forEachId([...wanted.keys()], async (name) => {
     const one = wanted.get(name);
     if (one === undefined) return "";
@@ -55,9 +52,9 @@ export async function importEntries(
       return "";
     }
     try {
-      const { result, task, warnings: own = [] } = await save(one);
+      const { result, changes, task, warnings: own = [] } = await save(one);
       const channels = options.channels ?? task?.notify?.to;
-      entries.push({ ...entry, ...(result && { name, result }) });
+      entries.push({ ...entry, ...(result && { name, result }), ...(changes && { changes }) });
       const notes = [...own, ...differences(one, target, { ...options, channels })];
       warnings.push(...notes.map((message) => ({ line: entry.line, message })));
     } catch (error) {

@@ -16,21 +16,15 @@ import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../f
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readList, readNames, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { renderTable } from "../present/table.ts";
 import { readZone, zoneFlag } from "../schedule/zone.ts";
-import { readScreen } from "../terminal/screen.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { withAdoptedCommands } from "./adopted.ts";
 import type { Existing, ImportOptions } from "./crontab-schedules.ts";
-import {
-  byLine,
-  importEntries,
-  type Imported,
-  type SaveEntry,
-  type Target,
-} from "./import-entries.ts";
+import { byLine, importEntries, type Imported, type SaveEntry } from "./import-entries.ts";
 import { onNode, sourceOf } from "./name-entries.ts";
+import { homeOf, planImport, type Target } from "./plan-import.ts";
 import { readCrontab } from "./read-crontab.ts";
+import { renderImport } from "./render-import.ts";
 import { saveAsSchedule } from "./save-schedule.ts";
 import { filesOf, identify, isDeletedFrom, isEmptyDirectory } from "./sources.ts";
 
@@ -39,12 +33,16 @@ const importFlags = {
   anacron: { kind: "switch", summary: "The file is an anacrontab." },
   "dry-run": {
     kind: "switch",
-    summary: "Only list the entries and their problems. Needs no node.",
+    summary: "Only list the entries, their problems and what would change. Works without a node.",
   },
   anywhere: {
     kind: "switch",
     summary:
-      "Let any node run the jobs. Otherwise they are pinned to the node that you connect to.",
+      "Let any node run the jobs. Otherwise the first import pins them to the node that you connect to.",
+  },
+  pin: {
+    kind: "switch",
+    summary: "Pin the jobs of an earlier import to the node that you connect to.",
   },
   "ignore-user": {
     kind: "switch",
@@ -72,7 +70,7 @@ const importFlags = {
     value: "DIR",
     summary: "Write a type file for each job, for `blanket apply`, and create no schedule.",
   },
-  ...zoneFlag,
+  tz: { ...zoneFlag.tz, fallback: "that of the last import, or this machine's" },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
@@ -80,7 +78,7 @@ const importFlags = {
 export class ScheduleImport extends Command {
   static override summary = "Create schedules from a crontab.";
   static override description = [
-    "The jobs behave as under cron: they run with /bin/sh in the home directory, take no slot, may overlap, and do not catch up. Importing a file again updates its schedules and makes no duplicates.",
+    "The jobs behave as under cron: they run with /bin/sh in the home directory, take no slot, may overlap, and do not catch up. Importing a file again updates its schedules, keeps their time zone and node, and makes no duplicates.",
     "Each line that cannot be imported is named on stderr, and the exit code is 2. The other lines are still imported. See docs/schedules.md#import-a-crontab.",
   ].join("\n\n");
   static override usage = "schedule import FILE…";
@@ -127,7 +125,11 @@ export class ScheduleImport extends Command {
     const stale = unmatched.map(({ name }) => name);
     const isPruned = flags.prune && !flags["dry-run"];
     for (const name of isPruned ? stale : []) await client.removeSchedule(name);
-    await print(flags.json ? asJson(asListed(results, stale, flags)) : render(results, flags));
+    await print(
+      flags.json
+        ? asJson(asListed(results, stale, flags))
+        : renderImport(results, flags["dry-run"] === true),
+    );
     advise(results, unmatched, flags);
     report(results);
   }
@@ -146,6 +148,7 @@ function refuseEmpty(flags: Flags, [path]: readonly string[]): void {
 
 function checkFlags(flags: Flags, files: readonly string[]): void {
   if (flags.anacron) refuseFlags(flags, ["system"], "cannot be combined with --anacron");
+  if (flags.anywhere) refuseFlags(flags, ["pin"], "cannot be combined with --anywhere");
   if (flags.to !== undefined)
     refuseFlags(flags, ["prune", "paused", "dry-run"], "cannot be combined with --to");
   if (files.length > 1) refuseFlags(flags, ["source"], "names one crontab; import each on its own");
@@ -184,8 +187,23 @@ async function importAll(
       all.filter((one) => !one.private && one.account === account),
     );
   }
-  for (const [file, crontab] of crontabs) {
-    const options = { ...optionsOf(flags), ...identify(file, flags.source), node, defaultChannels };
+  const before = { taskUser, existing: await list() };
+  // This may refuse a file, so it comes before any change.
+  const imports = [...crontabs].map(([file, crontab]) => {
+    const asked = { ...optionsOf(flags), ...identify(file, flags.source), node, paths };
+    const home = homeOf(crontab.entries, before, asked);
+    const options = { ...asked, home, defaultChannels };
+    if (flags.pin && home !== node) refusePartialMove(crontab, before.existing, options, flags);
+    return { file, crontab, options };
+  });
+  const homes = new Set(imports.map(({ options }) => options.home));
+  for (const home of homes) {
+    if (home !== node && !flags.pin && !flags.anywhere)
+      say(
+        `This crontab was imported through ${home}, and keeps its placement; to pin its jobs to ${node}, pass --pin.`,
+      );
+  }
+  for (const { file, crontab, options } of imports) {
     const target = { taskUser, existing: await list(), taken };
     const imported = await importEntries(
       crontab,
@@ -196,10 +214,35 @@ async function importAll(
     results.set(file === "-" ? "stdin" : file, imported);
   }
   const stale = new Set([...results.values()].flatMap((imported) => imported.stale));
-  const unmatched = onNode(await list(), { node }).filter(
+  const after = await list();
+  const inReach = new Set([node, ...homes].flatMap((home) => onNode(after, { node, home })));
+  const unmatched = [...inReach].filter(
     (one) => stale.has(one.name) || (one.source === null && isDeletedFrom(paths, sourceOf(one))),
   );
   return { results, unmatched };
+}
+
+/** A crontab with jobs on two nodes counts as two crontabs, so the next import would double some. */
+function refusePartialMove(
+  { entries, errors }: Crontab,
+  existing: readonly Existing[],
+  options: ImportOptions & { readonly home: string },
+  flags: Flags,
+): void {
+  const problem = `would leave some jobs on ${options.home}`;
+  if (errors[0])
+    refuseFlags(
+      flags,
+      ["pin"],
+      `${problem}; correct line ${errors[0].line} of ${options.origin} first`,
+    );
+  const { stale } = planImport(entries, { existing, taken: new Set() }, options);
+  if (stale.length > 0 && !flags.prune)
+    refuseFlags(
+      flags,
+      ["pin"],
+      `${problem}, because no line matches ${stale.join(", ")}; add --prune`,
+    );
 }
 
 async function knownSchedules(client: Client, { to }: Flags) {
@@ -225,6 +268,8 @@ async function ownAccount(client: Client): Promise<string | undefined> {
 function optionsOf(flags: Flags): Omit<ImportOptions, "node" | "origin"> {
   return {
     timezone: readZone(flags.tz),
+    isZoneAsked: flags.tz !== undefined,
+    isPinAsked: flags.pin === true,
     isAnywhere: flags.anywhere === true,
     ignoresUser: flags["ignore-user"] === true,
     isDryRun: flags["dry-run"] === true,
@@ -264,20 +309,6 @@ function asListed(results: Results, stale: readonly string[], flags: Flags): obj
     ),
     ...((!flags["dry-run"] || flags.prune) && { stale }),
   };
-}
-
-function render(results: Results, flags: Flags): string {
-  const isDryRun = flags["dry-run"] === true;
-  const rows = [...results].flatMap(([file, { entries }]) =>
-    entries.map(({ name = "", result = "", line, schedule, zone, user, command }) => {
-      if (!isDryRun) return [name, result, schedule, command];
-      const when = zone === null ? schedule : `${schedule} (${zone})`;
-      return [results.size > 1 ? `${file}:${line}` : String(line), when, user ?? "-", command];
-    }),
-  );
-  if (rows.length === 0) return isDryRun ? "no entries\n" : "nothing was imported\n";
-  const headings = isDryRun ? ["LINE", "WHEN", "USER"] : ["NAME", "RESULT", "WHEN"];
-  return renderTable([...headings, "COMMAND"], rows, readScreen(process.env));
 }
 
 /** What a new job does not inherit from this one. */

@@ -4,13 +4,15 @@
 import { createHash } from "node:crypto";
 
 import type { NewSchedule, ScheduleEdit } from "../../client/schedules.ts";
+import { parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { jobEnvironment, unwrapJob } from "../../core/schedule/cron-wrapper.ts";
-import { importedJob, noteLabels } from "../../core/schedule/imported.ts";
+import { importedJob, noteLabels, sourceLabel } from "../../core/schedule/imported.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { isMasked, maskValue } from "../../core/task-type/mask.ts";
 import type { Existing } from "./crontab-schedules.ts";
+import { importedFor, isBootJob, notedSettings } from "./import-settings.ts";
 
 /** Its value is a run of records: the hash of a part's name, then that of its value. */
 const partsLabel = noteLabels.parts;
@@ -77,8 +79,16 @@ export function withRecord(line: NewSchedule): NewSchedule {
   return { ...line, task: { ...line.task, labels } };
 }
 
+/** A part that an import changes. Only those that cannot hold a secret have their values. */
+export interface Change {
+  readonly part: string;
+  readonly from?: string;
+  readonly to?: string;
+}
+
 export interface Merged {
   readonly edit: ScheduleEdit;
+  readonly changes: readonly Change[];
   /** The parts in which the schedule was edited and the line was not. */
   readonly kept: readonly string[];
   /** The parts in which the line replaces what may be an edit. */
@@ -116,30 +126,94 @@ export function mergeEntry(
     return wasImportedAs(before, part, theirs[part]) ?? isAssumed;
   });
   const taken = differing.filter((part) => !kept.includes(part));
-  const { when, timezone, title, task, nodes, jitter, catchUpWindow } = withRecord(line);
-  const ownTags = before.task.tags.filter((tag) => pinnedNode([tag]) === undefined);
+  const { when, timezone, title, task, jitter, catchUpWindow } = withRecord(line);
+  const placement = mergePlacement(line, before, {
+    isAsked: !unchanged.includes("node"),
+    changesKind: taken.includes("time") && isBootJob(line) !== isBootJob(before),
+  });
   const edit = {
     ...(taken.includes("time") && { when }),
     ...(taken.includes("zone") && { timezone }),
     ...(taken.includes("title") && { title: title ?? null }),
-    nodes: nodes ?? null,
+    ...placement.timing,
     ...(jitter !== undefined && { jitter, catchUpWindow }),
     task: {
       labels: task.labels,
       ...(before.task.onLost === "skip" && { onLost: task.onLost }),
-      tags: [...ownTags, ...(task.tags ?? [])],
+      ...placement.task,
       ...notifyEdit(line, before, taken),
       ...commandEdit(theirs, before, kept),
     },
   } as ScheduleEdit;
   return {
     edit,
-    kept,
-    replaced: taken.filter(
-      (part) => ours[part] !== undefined && !wasImportedAs(before, part, ours[part]),
-    ),
+    changes: [
+      ...partChanges(line, before, kept),
+      ...placement.changes,
+      ...otherChanges(line, before),
+    ],
+    kept: [...kept, ...placement.kept],
+    replaced: [
+      ...taken.filter(
+        (part) => ours[part] !== undefined && !wasImportedAs(before, part, ours[part]),
+      ),
+      ...placement.replaced,
+    ],
     hidden: taken.length > 0 ? [] : all.filter((part) => isMasked(ours[part] ?? "")),
   };
+}
+
+/** The job moves only if its line now has another node than at the last import. */
+function mergePlacement(
+  line: NewSchedule,
+  before: Existing,
+  { isAsked, changesKind }: { readonly isAsked: boolean; readonly changesKind: boolean },
+) {
+  const theirs = pinnedNode(line.task.tags ?? []);
+  const ours = pinnedNode(before.task.tags);
+  const isNoted = notedSettings(before) !== undefined;
+  const last = isNoted ? importedFor(before) : ours;
+  const parts = theirs === ours ? [] : ["node"];
+  if (!changesKind && (theirs === last || !(isNoted || isAsked)))
+    return { timing: {}, task: {}, changes: [], kept: parts, replaced: [] };
+  const ownTags = before.task.tags.filter((tag) => pinnedNode([tag]) === undefined);
+  return {
+    timing: { nodes: line.nodes ?? null },
+    task: { tags: [...ownTags, ...(line.task.tags ?? [])] },
+    changes: parts.map((part) => ({ part, from: ours ?? "any", to: theirs ?? "any" })),
+    kept: [],
+    replaced: ours === last ? [] : parts,
+  };
+}
+
+function partChanges(line: NewSchedule, before: Existing, kept: readonly string[]): Change[] {
+  const theirs = partsOf(line);
+  const ours = partsOf(before);
+  // A line without alerts leaves those of its schedule alone.
+  const untouched = [...kept, ...(line.task.notify ? [] : ["channels", "events"])];
+  return Object.keys({ ...theirs, ...ours }).flatMap((part) => {
+    const from = ours[part];
+    const to = theirs[part];
+    const isSame = isMasked(from ?? "") ? recordOf(part, from) === recordOf(part, to) : from === to;
+    if (isSame || untouched.includes(part)) return [];
+    return from && to && (part === "time" || part === "zone") ? { part, from, to } : { part };
+  });
+}
+
+/** The settings that follow the line, even if the schedule was edited. */
+function otherChanges(
+  { task, jitter, catchUpWindow = 0 }: NewSchedule,
+  before: Existing,
+): Change[] {
+  const source = task.labels?.[sourceLabel];
+  const isAnacron = jitter !== undefined;
+  const isChanged = {
+    source: source !== undefined && source !== before.task.labels?.[sourceLabel],
+    jitter: isAnacron && parseDuration(jitter) !== parseDuration(before.jitter),
+    "catch-up-window": isAnacron && catchUpWindow !== before.catchUpWindow,
+    "on-lost": before.task.onLost === "skip" && task.onLost !== "skip",
+  };
+  return Object.entries(isChanged).flatMap(([part, applies]) => (applies ? { part } : []));
 }
 
 function notifyEdit({ task }: NewSchedule, before: Existing, taken: readonly string[]): object {

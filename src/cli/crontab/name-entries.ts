@@ -6,7 +6,6 @@ import type { CrontabEntry } from "../../calendar/crontab.ts";
 import { sameData } from "../../core/compare.ts";
 import { nameWithoutArguments, slug } from "../../core/schedule/imported-name.ts";
 import { importedJob, noteLabels, originLabel, sourceLabel } from "../../core/schedule/imported.ts";
-import { pinnedNode } from "../../core/schedule/runs.ts";
 import { callsIn } from "../../core/task-type/command-words.ts";
 import {
   type Existing,
@@ -17,6 +16,7 @@ import {
   type TitledEntry,
 } from "./crontab-schedules.ts";
 import { matchEdited } from "./edited-lines.ts";
+import { importedFor } from "./import-settings.ts";
 import { hasImportedVariables, wasImportedAs } from "./merge-entry.ts";
 import { fateOf } from "./sources.ts";
 
@@ -96,12 +96,12 @@ export function nameEntries(
   return { named, stale: left.filter(({ source }) => source === null).map(({ name }) => name) };
 }
 
-/** Those that are pinned to another node are that node's jobs. */
+/** Those that were imported for another node are that node's jobs. */
 export function onNode(
   all: readonly Existing[],
-  { node }: Pick<ImportOptions, "node">,
+  { node, home = node }: Pick<ImportOptions, "node" | "home">,
 ): readonly Existing[] {
-  return all.filter(({ task }) => (pinnedNode(task.tags) ?? node) === node);
+  return all.filter((one) => (importedFor(one) ?? home) === home);
 }
 
 export function sourceOf({ task }: Existing): string | undefined {

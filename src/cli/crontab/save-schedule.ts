@@ -1,12 +1,14 @@
 import type { Client } from "../../client/client.ts";
-import type { NewSchedule } from "../../client/schedules.ts";
+import type { NewSchedule, SavedSchedule } from "../../client/schedules.ts";
 import { sameData } from "../../core/compare.ts";
 import { limits } from "../../core/limits.ts";
 import { noteLabels } from "../../core/schedule/imported.ts";
 import { type Existing, type ImportOptions, scheduleOf } from "./crontab-schedules.ts";
-import type { SaveEntry, Target } from "./import-entries.ts";
-import { mergeEntry, withRecord } from "./merge-entry.ts";
+import type { SaveEntry } from "./import-entries.ts";
+import { settingsLabels } from "./import-settings.ts";
+import { type Change, type Merged, mergeEntry, withRecord } from "./merge-entry.ts";
 import { hasStem, type NamedEntry, onNode, sourceOf, stemOf } from "./name-entries.ts";
+import type { PlannedEntry, Target } from "./plan-import.ts";
 
 type Alerts = Pick<ImportOptions, "channels" | "events">;
 
@@ -21,13 +23,13 @@ export function saveAsSchedule(
   );
   const pause = isPaused && { paused: true };
 
-  async function save(named: NamedEntry): ReturnType<SaveEntry> {
+  async function save(named: PlannedEntry): ReturnType<SaveEntry> {
     const { name } = named;
     const before = existing.find((one) => one.name === name);
     if (options.isDryRun && before === undefined) return {};
     const earlier = rememberedAlerts(before ? [before] : siblings) ?? sharedAlerts(siblings);
     const { channels = earlier.channels, events = earlier.events } = options;
-    const line = lineOf(named, { ...options, channels, events });
+    const line = lineOf(named, { ...options, ...named.settings, channels, events });
     if (before === undefined) return client.setSchedule(name, { ...withRecord(line), ...pause });
     const saved = await update(named, line, before);
     const kept = isPaused ? [] : keptPauseNotes(named, before);
@@ -37,14 +39,23 @@ export function saveAsSchedule(
   async function update({ name, entry }: NamedEntry, line: NewSchedule, before: Existing) {
     const unasked = [options.channels ? [] : "channels", options.events ? [] : "events"].flat();
     const isSameCommand = entry.job === undefined && hasStem(before, stemOf(entry));
-    const unchanged = ["title", ...unasked, ...(isSameCommand ? ["command", "input"] : [])];
-    const { edit, kept, replaced, hidden } = mergeEntry(line, before, unchanged);
+    const unchanged = [
+      "title",
+      ...unasked,
+      ...(isSameCommand ? ["command", "input"] : []),
+      ...(options.isAnywhere || options.isPinAsked ? [] : ["node"]),
+    ];
+    const merged = mergeEntry(line, before, unchanged);
+    const { edit, kept, replaced, hidden } = merged;
     const saved = options.isDryRun
       ? undefined
       : await client.editSchedule(name, { ...edit, ...pause });
-    const { result, task = before.task, warnings = [] } = saved ?? {};
+    const { task = before.task, warnings = [] } = saved ?? {};
+    const changes = changesOf(merged, before, saved, isPaused);
+    // The node also counts the notes for the next import as a change.
+    const result: SavedSchedule["result"] = changes.length > 0 ? "changed" : "unchanged";
     const own = kept.filter((part) => part !== "title" && !unasked.includes(part));
-    const lost = [...replaced, ...(result === "changed" ? hidden : [])];
+    const lost = [...replaced, ...(saved?.result === "changed" ? hidden : [])];
     const notes = [
       own.length > 0 &&
         `${name} was edited after its import, and keeps its own ${own.join(", ")}; to change that, use \`blanket schedule edit\`.`,
@@ -52,13 +63,27 @@ export function saveAsSchedule(
         `${name} ${saved ? "now has" : "would get"} the ${lost.join(", ")} of this line, in place of any edit of the schedule.`,
     ];
     return {
-      ...(result && { result }),
+      ...(saved && { result }),
+      changes,
       task,
       warnings: [...warnings, ...notes.filter((note) => note !== false)],
     };
   }
 
   return save;
+}
+
+function changesOf(
+  { changes, hidden }: Merged,
+  before: Existing,
+  saved: SavedSchedule | undefined,
+  isPaused: boolean,
+): readonly Change[] {
+  const seen = [...changes, ...(isPaused && !before.paused ? [{ part: "paused" }] : [])];
+  if (seen.length > 0 || hidden.length === 0 || saved?.result !== "changed") return seen;
+  // Only the node can compare hidden values, and its answer does not tell them from new notes.
+  const isSure = sameData(saved.task.labels, before.task.labels);
+  return [{ part: `${isSure ? "" : "possibly "}${hidden.join(" or ")}` }];
 }
 
 /** A line with another command may be meant as a new job, which would then never run. */
@@ -74,6 +99,7 @@ function lineOf({ entry }: NamedEntry, options: ImportOptions) {
   const alerts = [options.channels?.join(), options.events?.join()].join(":");
   const labels = {
     ...task.labels,
+    ...settingsLabels(options),
     [noteLabels.line]: stemOf(entry),
     // If it does not fit, `sharedAlerts` stands in.
     ...(task.notify && {

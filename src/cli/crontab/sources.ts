@@ -54,6 +54,10 @@ function pathOf(source: string): string | undefined {
   return source.startsWith(`${hostname()}:/`) ? source.slice(hostname().length + 1) : undefined;
 }
 
+export function isOwnFile(source = ""): boolean {
+  return pathOf(source) !== undefined;
+}
+
 /** `known` is a file that exists, or a name. Another machine's file, or a pipe, is `unknown`. */
 export function fateOf(source: string | undefined): "known" | "gone" | "unknown" {
   if (source === undefined) return "unknown";
@@ -62,9 +66,12 @@ export function fateOf(source: string | undefined): "known" | "gone" | "unknown"
   return source.includes(":/") ? "unknown" : "known";
 }
 
-/** Whether the source was a file in one of these directories, and has been deleted. */
-export function isDeletedFrom(directories: readonly string[], source = ""): boolean {
+/** Whether the source is or was a file in one of these directories. */
+export function isFileIn(directories: readonly string[], source = ""): boolean {
   const path = pathOf(source);
-  if (path === undefined || existsSync(path)) return false;
-  return directories.some((directory) => resolve(directory) === dirname(path));
+  return path !== undefined && directories.some((each) => resolve(each) === dirname(path));
+}
+
+export function isDeletedFrom(directories: readonly string[], source?: string): boolean {
+  return isFileIn(directories, source) && fateOf(source) === "gone";
 }

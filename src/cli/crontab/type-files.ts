@@ -11,8 +11,9 @@ import { toDefinitionView } from "../../core/schedule/view.ts";
 import type { TypeSchedule } from "../../core/task-type/task-type.ts";
 import { saveTypeFile } from "../apply/save-files.ts";
 import { type Existing, type ImportOptions, scheduleOf } from "./crontab-schedules.ts";
-import type { SaveEntry, Target } from "./import-entries.ts";
+import type { SaveEntry } from "./import-entries.ts";
 import type { NamedEntry } from "./name-entries.ts";
+import type { Target } from "./plan-import.ts";
 
 const editsNote =
   "the file has this line and its schedule's alerts, but no other edit of that schedule; to keep those, use `blanket schedule show NAME --to DIR` instead.";
@@ -25,7 +26,7 @@ export function saveAsTypeFile(
   return async (named) => {
     const { name } = named;
     const current = existing.find((one) => one.name === name);
-    const { text, wrapped } = typeFileOf(named, options, current);
+    const { text, wrapped } = typeFileOf(named, { ...options, ...named.settings }, current);
     const isSame = (before: string) =>
       [text, wrapped].some((each) => sameData(jobIn(name, before), jobIn(name, each)));
     const result = await saveTypeFile(join(directory, `${name}.toml`), text, isSame);

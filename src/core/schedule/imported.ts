@@ -17,6 +17,10 @@ export const noteLabels = {
   parts: "crontab-parts",
   /** The source's `--notify` and `--notify-on`, as `CHANNELS:EVENTS`. */
   notify: "crontab-notify",
+  /** `anywhere` or `pinned`, and the zone of lines without `CRON_TZ`. */
+  settings: "crontab-settings",
+  /** The node for which the job was imported. An edit may have pinned it to another. */
+  node: "crontab-node",
 } as const;
 
 type Labels = Readonly<Record<string, string>>;

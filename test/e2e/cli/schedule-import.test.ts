@@ -88,6 +88,30 @@ test.concurrent("importing again makes no duplicates, and only @reboot stays pin
   );
 });
 
+test.concurrent("importing again keeps the zone and the placement until a flag changes them", async ({
+  expect,
+}) => {
+  const load = (line, ...flags) => imported([line], "--source", "settled", ...flags);
+  await load("0 1 1 1 * echo settled", "--tz", "America/Lima", "--anywhere");
+  const [job] = (await load("0 1 1 1 * echo settled -v")).entries;
+  expect(job).toMatchObject({ result: "changed", changes: [{ part: "command" }] });
+  expect(await scheduleOf(job)).toMatchObject({ timezone: "America/Lima", task: { tags: [] } });
+  const args = [
+    "schedule",
+    "import",
+    "-",
+    "--source",
+    "settled",
+    "--pin",
+    "--tz",
+    "UTC",
+    "--dry-run",
+  ];
+  const { child, ended } = createCli(node.url).start(args);
+  child.stdin.end("0 1 1 1 * echo settled -v");
+  expect((await ended).out).toContain("zone (America/Lima to UTC), node (any to rabbit)");
+});
+
 test.concurrent("bad lines and other users' entries are named, and the rest imported", async ({
   expect,
 }) => {

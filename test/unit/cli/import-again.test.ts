@@ -1,11 +1,13 @@
 /** Goal: an import keeps a job and its edits. Method: the REST parser over schedules in memory. */
-import { expect, test } from "vitest";
+import { hostname } from "node:os";
+
+import { describe, expect, test } from "vitest";
 
 import { titlesOf } from "../../../src/calendar/crontab-titles.ts";
 import { parseCrontab } from "../../../src/calendar/crontab.ts";
 import { scheduleOf } from "../../../src/cli/crontab/crontab-schedules.ts";
 import { importEntries } from "../../../src/cli/crontab/import-entries.ts";
-import { nameEntries } from "../../../src/cli/crontab/name-entries.ts";
+import { homeOf, planImport } from "../../../src/cli/crontab/plan-import.ts";
 import { saveAsSchedule } from "../../../src/cli/crontab/save-schedule.ts";
 import { parseSchedule, patchSchedule } from "../../../src/contract/rest/schedule.ts";
 import { toEditableTask, toWrappedTask } from "../../../src/core/schedule/cron-wrapper.ts";
@@ -20,27 +22,38 @@ function start(state = {}) {
     return { warnings: [] };
   }
   const editSchedule = (name, patch) => setSchedule(name, patchSchedule(stored.get(name), patch));
-  async function load(text, { isOld = false, ...flags } = {}) {
-    const options = { node: "rabbit", origin: "tab", source: "tab", timezone: "UTC", ...flags };
+  async function load(text, { isOld = false, format = "user", taskUser = "ada", ...flags } = {}) {
+    const asked = { node: "rabbit", origin: "tab", source: "tab", timezone: "UTC", ...flags };
     const existing = [...stored].map(([name, { task, ...rest }]) => ({
       name,
       ...rest,
       ...state,
       task: toWrappedTask(toEditableTask({ ...task, environment: maskSecrets(task.environment) })),
     }));
-    const entries = parseCrontab(text, "user").entries.map((one) => ({
+    const entries = parseCrontab(text, format).entries.map((one) => ({
       ...one,
       title: titlesOf(text).get(one.line),
     }));
-    const { named, stale } = nameEntries(entries, existing, options);
+    const options = { ...asked, home: homeOf(entries, { existing, taskUser }, asked) };
+    const { planned, stale } = planImport(entries, { existing, taken: new Set() }, options);
     const save = isOld
       ? ({ name, entry }) => setSchedule(name, scheduleOf(entry, options))
       : saveAsSchedule({ setSchedule, editSchedule }, { existing }, options, false);
-    const saved = await Promise.all(named.map(save));
-    return { stale, notes: saved.flatMap(({ warnings }) => warnings).join() };
+    const saved = await Promise.all(
+      planned.filter(({ entry }) => (entry.user ?? taskUser) === taskUser).map(save),
+    );
+    const notes = saved.flatMap(({ warnings }) => warnings).join();
+    return { stale, notes, changes: saved.map(({ changes }) => changes) };
   }
   return {
     load,
+    /** Leaves the labels that 0.5.0 wrote. */
+    forgetSettings(others = {}) {
+      const labels = { "crontab-settings": null, "crontab-node": null, ...others };
+      for (const name of stored.keys()) editSchedule(name, { task: { labels } });
+    },
+    places: () =>
+      [...stored.values()].map(({ timezone, task }) => `${timezone} ${task.tags}`.trim()),
     editFirst: (patch) => editSchedule([...stored.keys()][0], patch),
     jobs: () => [...stored.values()].map((one) => ({ ...one, ...toEditableTask(one.task) })),
   };
@@ -173,4 +186,144 @@ test("a dry run says what happens to an edit, and changes nothing", async () => 
   expect(await preview("@daily echo a\n@hourly new")).toContain("keeps its own command");
   expect(await preview("@daily echo a b")).toContain("would get the command");
   expect(jobs()).toEqual(before);
+});
+
+const file = { source: `${hostname()}:${import.meta.filename}` };
+const zone = (timezone) => ({ timezone, isZoneAsked: true });
+const [lima, tokyo] = ["America/Lima", "Asia/Tokyo"];
+
+describe.each([true, false])("a crontab imported again (settings noted: %s)", (isNoted) => {
+  async function imported(text, flags) {
+    const cluster = start();
+    await cluster.load(text, flags);
+    if (!isNoted) cluster.forgetSettings();
+    return cluster;
+  }
+
+  test.each([file, {}, { source: undefined }])("keeps zone and placement: %o", async (source) => {
+    const first = { ...source, ...zone(lima), isAnywhere: true };
+    const { load, places } = await imported("@daily a\n@reboot b", first);
+    expect((await load("@daily a\n@reboot b\n@daily c", source)).changes).toEqual([
+      [],
+      [],
+      undefined,
+    ]);
+    expect(places()).toEqual([lima, `${lima} node:rabbit`, lima]);
+  });
+
+  test("changes both if asked, also in a dry run, and remembers that", async () => {
+    const { load, places, jobs } = await imported("@daily a", { ...zone(lima), isAnywhere: true });
+    for (const isDryRun of [true, false]) {
+      expect(
+        (await load("@daily a", { ...zone(tokyo), isPinAsked: true, isDryRun })).changes,
+      ).toEqual([
+        [
+          { part: "zone", from: lima, to: tokyo },
+          { part: "node", from: "any", to: "rabbit" },
+        ],
+      ]);
+    }
+    await load("@daily a\n@daily b");
+    expect(places()).toEqual(Array(2).fill(`${tokyo} node:rabbit`));
+    expect(jobs().map(({ nodes }) => nodes)).toEqual([1, 1]);
+  });
+
+  test("follows CRON_TZ, and returns to its own zone without it", async () => {
+    const first = { ...zone(lima), isAnywhere: true };
+    const { load, places } = await imported(
+      `@daily a\nCRON_TZ=${tokyo}\n@daily b\n@daily c`,
+      first,
+    );
+    await load("@daily b\n@daily d\nCRON_TZ=UTC\n@daily a\n@daily c");
+    expect(places()).toEqual(["UTC", lima, "UTC", lima]);
+  });
+
+  test("keeps an edited zone and node, and gives them to no new line", async () => {
+    const { load, places, editFirst } = await imported("@daily a\n@daily b", {
+      ...file,
+      ...zone(lima),
+    });
+    editFirst({ timezone: tokyo, task: { tags: ["node:otter"] } });
+    for (const node of ["rabbit", "otter"]) {
+      const { notes } = await load("@daily a\n@daily b\n@daily c", { ...file, node });
+      expect(notes).toContain("keeps its own zone, node");
+      expect(places()).toEqual([`${tokyo} node:otter`, ...Array(2).fill(`${lima} node:rabbit`)]);
+    }
+  });
+
+  test("keeps --on-every-node, and pins a line that becomes @reboot", async () => {
+    const { load, jobs, places, editFirst } = await imported("@daily a\n@daily b", {
+      isAnywhere: true,
+    });
+    editFirst({ nodes: "all" });
+    await load("@daily a\n@reboot b");
+    expect([jobs()[0].nodes, places()]).toEqual(["all", ["UTC", "UTC node:rabbit"]]);
+    await load("@daily a\n@daily b");
+    expect(places()).toEqual(["UTC", "UTC"]);
+  });
+
+  test("through another node, stays on its own until --pin moves it", async () => {
+    const { load, places } = await imported("@daily a\n@reboot b\n@daily gone", file);
+    const text = "@daily a\n@reboot b\n@hourly c";
+    expect((await load(text, { ...file, node: "otter" })).stale).toHaveLength(1);
+    expect(places()).toEqual(Array(4).fill("UTC node:rabbit"));
+    await load(text, { ...file, node: "otter", isPinAsked: true });
+    expect(places().map((place) => place.endsWith("otter"))).toEqual([true, true, false, true]);
+  });
+
+  test.each([
+    ["a name with a common line", {}, "@daily a\n@daily b"],
+    ["a pipe with a common line", { source: undefined }, "@daily a"],
+    ["a file without a common line", file, "@hourly b"],
+  ])("through another node, %s is refused", async (_what, source, text) => {
+    const { load } = await imported("@daily a", source);
+    await expect(load(text, { ...source, node: "otter" })).rejects.toMatchObject({
+      code: "SCHEDULE_EXISTS",
+      details: { nodes: ["rabbit"] },
+    });
+  });
+
+  test.each([
+    ["another machine's file", { source: "elsewhere:/etc/crontab" }, file, "@daily a"],
+    ["a new name", file, { source: "copy" }, "@daily a"],
+    ["other lines with the same name", {}, {}, "@hourly b"],
+  ])("gives another node its own jobs for %s", async (_what, first, second, text) => {
+    const { load, places } = await imported("@daily a", first);
+    expect((await load(text, { ...second, node: "otter" })).stale).toEqual([]);
+    expect(places()).toEqual(["UTC node:rabbit", "UTC node:otter"]);
+  });
+
+  test("gives each user's node that user's lines", async () => {
+    const text = "@daily ada a\n@daily web b";
+    const { load, places } = await imported(text, { ...file, format: "system" });
+    await load(text, { ...file, format: "system", node: "otter", taskUser: "web" });
+    expect(places()).toEqual(["UTC node:rabbit", "UTC node:otter"]);
+  });
+
+  test("gives a directory's settings to its new file", async () => {
+    const { load, places } = await imported("@daily a", { ...file, ...zone(lima) });
+    const paths = [import.meta.dirname];
+    await load("@hourly b", { source: `${hostname()}:${paths[0]}/new`, paths, node: "otter" });
+    expect(places()).toEqual(Array(2).fill(`${lima} node:rabbit`));
+  });
+});
+
+test("a job that a later import has pinned belongs to that node", async () => {
+  const { load, places, forgetSettings } = start();
+  await load("@daily a", { ...file, isAnywhere: true });
+  await load("@daily a", { ...file, isPinAsked: true });
+  await load("@daily a", { source: "copy", node: "otter" });
+  forgetSettings({ "crontab-source": file.source });
+  for (const node of ["rabbit", "otter"])
+    expect(await load("@daily a", { ...file, node })).toMatchObject({ stale: [], changes: [[]] });
+  expect(places()).toEqual(["UTC node:rabbit", "UTC node:otter"]);
+});
+
+test("a change names its parts, and shows no value of a command or variable", async () => {
+  const { load } = start();
+  await load("A=1\nTOKEN=1\n# Dump\n@daily psql pg://me:one@db");
+  const { changes } = await load("A=2\nTOKEN=1\n# Dump\n@weekly psql pg://me:two@db");
+  expect(changes).toEqual([
+    [{ part: "command" }, { part: "time", from: "@daily", to: "@weekly" }, { part: "$A" }],
+  ]);
 });
