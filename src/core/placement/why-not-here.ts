@@ -7,6 +7,7 @@ import { isOpenTo, missingTags } from "./eligible.ts";
 import { configuredDriver, describeDriverProblem } from "./why-no-driver.ts";
 import {
   describeBusy,
+  describeIdle,
   suggestTags,
   type TypeFault,
   whyNotStarted,
@@ -41,7 +42,8 @@ export function whyNotHere(
     );
   }
   const idle = fitting.filter((group) => group.free > 0);
-  return idle.length > 0 ? whyNotStarted(needs, idle) : describeBusy(fitting);
+  if (idle.length > 0) return whyNotStarted(needs, idle);
+  return describeBusy(fitting) + describeIdle(needs, fitting, working);
 }
 
 function whyNoWorkers(needs: Needs, [group]: readonly WorkerGroup[]): string {

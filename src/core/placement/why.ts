@@ -63,7 +63,7 @@ export function whyWaiting(
   const open = able.filter(acceptsTasks);
   const idle = open.filter((group) => group.free > 0);
   if (idle.length > 0) return whyNotStarted(needs, idle);
-  if (open.length > 0) return busy(open);
+  if (open.length > 0) return busy(open) + describeIdle(needs, open, groups);
   if (able.length > 0) return cordoned(able);
   const refusing = groups.filter((group) => group.total > 0 && fits(needs, group));
   if (refusing.length > 0) return notForPerson(refusing);
@@ -300,6 +300,21 @@ export function describeBusy(groups: readonly WorkerGroup[], where?: string): st
   const on = where === undefined ? "" : ` on ${where}`;
   if (slots === 1) return `${where === undefined ? "its" : "the"} slot${on} is busy`;
   return `${slots === 2 ? "both" : `all ${slots}`} slots${on} are busy`;
+}
+
+/** Explains why the node of the busy groups has free slots. Empty unless that is for their tags. */
+export function describeIdle(
+  needs: Needs,
+  busyGroups: readonly WorkerGroup[],
+  all: readonly WorkerGroup[],
+): string {
+  const [node, ...others] = nodesOf(busyGroups);
+  if (others.length > 0) return "";
+  const [fewest] = all
+    .filter((group) => group.node === node && group.free > 0 && isOpenTo(group, needs))
+    .map((group) => missingTags(needs.tags, group.tags))
+    .toSorted((a, b) => a.length - b.length);
+  return fewest?.length ? `, and its idle workers lack ${fewest.join(", ")}` : "";
 }
 
 function nodesOf(groups: readonly WorkerGroup[]): readonly string[] {

@@ -21,7 +21,11 @@ it.each<[string, readonly WorkerGroup[]]>([
   ["lacks gpu", [group(["linux"], 2, 2)]],
   ["lacks gpu", [group([], 1, 1), group(["linux"], 1, 1)]],
   ["lacks gpu, linux", [group(["bash"], 2, 2)]],
-  ["its slot is busy", [group(tags, 1, 0), group(["bash"], 1, 1)]],
+  ["its slot is busy", [group(tags, 1, 0), group(["bash"], 1, 0)]],
+  [
+    "its slot is busy, and its idle workers lack gpu, linux",
+    [group(tags, 1, 0), group(["bash"], 1, 1)],
+  ],
   ["both slots are busy", [group(tags, 2, 0)]],
   ["all 3 slots are busy", [group(tags, 2, 0), group(needs.tags, 1, 0)]],
 ])("%s", (phrase, groups) => {

@@ -26,6 +26,15 @@ describe("why a task waits", () => {
     );
   });
 
+  it("names the tags that the idle workers of a busy node lack", () => {
+    const busy = group(["gpu", "linux"], 1, 0);
+    const groups = [busy, group([], 2, 2), group(["linux"], 1, 1)];
+    const idle = ", and its idle workers lack gpu";
+    expect(whyWaiting(needs, undefined, groups)).toBe(`the slot on rabbit is busy${idle}`);
+    expect(whyNotHere(needs, undefined, groups)).toBe(`its slot is busy${idle}`);
+    expect(whyWaiting(needs, undefined, [busy, group([], 2, 2, "otter")])).not.toContain("idle");
+  });
+
   it("suggests a tag that differs only in case", () => {
     const [upper, groups] = [{ type: "render", tags: ["Linux"] }, [group(["linux"], 1, 1)]];
     expect(whyWaiting(upper, undefined, groups)).toBe(

@@ -243,7 +243,7 @@ describe("adding workers", () => {
     const tasks = [];
     for (let count = 0; count < 3; count += 1) tasks.push(await world.submit({ type: "gpu" }));
     expect(tasks.map(({ state }) => state)).toEqual(["RUNNING", "RUNNING", "WAITING"]);
-    expect(tasks[2]?.reason).toBe("both slots on rabbit are busy");
+    expect(tasks[2]?.reason).toBe("both slots on rabbit are busy, and its idle workers lack gpu");
   });
 });
 
