@@ -49,6 +49,8 @@ export interface Job {
   readonly hasWorked: boolean;
   /** It was cancelled, which is not a failure of the allocation. */
   readonly isCancelled?: boolean;
+  /** Its node left without an error. */
+  readonly hasSucceeded?: boolean;
 }
 
 interface Backoff {
@@ -73,8 +75,16 @@ export function backoffOf(jobs: readonly Job[]): Backoff | undefined {
   if (last === undefined) return undefined;
   const starts = failed.map(({ createdAt }) => createdAt).toSorted((a, b) => a - b);
   const failures = starts.filter((at, n) => at - (starts[n - 1] ?? -Infinity) > sameRoundMs).length;
+  // One round of idle nodes is no failure if a node beside them took the work. More are, because
+  // they suggest waiting tasks that such nodes cannot run.
+  if (failures === 1 && failed.every((job) => isSpare(job, jobs))) return undefined;
   const until = (last.endedAt ?? 0) + backoffMs(jobBackoffMs, failures - 1);
   return { failures, job: last.id, until };
+}
+
+function isSpare({ hasSucceeded, createdAt }: Job, jobs: readonly Job[]): boolean {
+  const wasWorking = ({ hasWorked, endedAt = Infinity }: Job) => hasWorked && endedAt > createdAt;
+  return hasSucceeded === true && jobs.some(wasWorking);
 }
 
 export interface Situation {

@@ -37,7 +37,13 @@ function jobOf(row: Row, node: SeenMember | undefined): SeenJob {
   const { id, createdAt, finishedAt, bucket } = row;
   const known = { id, createdAt, node, hasWorked: node?.member.temporary?.hasWorked === true };
   if (bucket === "open" || bucket === "claimed") return { ...known, phase: phaseOf(row, node) };
-  return { ...known, phase: "ended", endedAt: finishedAt, isCancelled: bucket === "STOPPED" };
+  return {
+    ...known,
+    phase: "ended",
+    endedAt: finishedAt,
+    isCancelled: bucket === "STOPPED",
+    hasSucceeded: bucket === "SUCCESS",
+  };
 }
 
 function phaseOf({ record }: Row, node: SeenMember | undefined): Job["phase"] {

@@ -96,3 +96,13 @@ test("any table is read or refused", async () => {
   });
   await fc.assert(property, { seed: 1 });
 });
+
+test("a spare node is no failure, unless its job fails or the next one is idle too", () => {
+  const worked = job("a", "ended", { hasWorked: true, endedAt: 90_000 });
+  const idle = (id, createdAt, hasSucceeded = true) =>
+    job(id, "ended", { createdAt, endedAt: createdAt + 20_000, hasSucceeded });
+  expect(backoffOf([worked, idle("b", 5_000)])).toBeUndefined();
+  expect(backoffOf([worked, idle("b", 5_000, false)])).toMatchObject({ job: "b" });
+  expect(backoffOf([worked, idle("b", 95_000)])).toMatchObject({ job: "b" });
+  expect(backoffOf([worked, idle("b", 5_000), idle("c", 30_000)])).toMatchObject({ job: "c" });
+});
