@@ -3,7 +3,12 @@ import type { NewSchedule, SavedSchedule } from "../../client/schedules.ts";
 import { sameData } from "../../core/compare.ts";
 import { limits } from "../../core/limits.ts";
 import { noteLabels } from "../../core/schedule/imported.ts";
-import { type Existing, type ImportOptions, scheduleOf } from "./crontab-schedules.ts";
+import {
+  type Existing,
+  type ImportOptions,
+  scheduleOf,
+  type TitledEntry,
+} from "./crontab-schedules.ts";
 import type { SaveEntry } from "./import-entries.ts";
 import { settingsLabels } from "./import-settings.ts";
 import { type Change, type Merged, mergeEntry, withRecord } from "./merge-entry.ts";
@@ -38,14 +43,10 @@ export function saveAsSchedule(
 
   async function update({ name, entry }: NamedEntry, line: NewSchedule, before: Existing) {
     const unasked = [options.channels ? [] : "channels", options.events ? [] : "events"].flat();
-    const isSameCommand = entry.job === undefined && hasStem(before, stemOf(entry));
-    const unchanged = [
-      "title",
+    const merged = mergeEntry(line, before, [
       ...unasked,
-      ...(isSameCommand ? ["command", "input"] : []),
-      ...(options.isAnywhere || options.isPinAsked ? [] : ["node"]),
-    ];
-    const merged = mergeEntry(line, before, unchanged);
+      ...unchangedParts(entry, before, options),
+    ]);
     const { edit, kept, replaced, hidden } = merged;
     const saved = options.isDryRun
       ? undefined
@@ -71,6 +72,19 @@ export function saveAsSchedule(
   }
 
   return save;
+}
+
+function unchangedParts(
+  entry: TitledEntry,
+  before: Existing,
+  options: ImportOptions,
+): readonly string[] {
+  const isSameCommand = entry.job === undefined && hasStem(before, stemOf(entry));
+  return [
+    "title",
+    ...(isSameCommand ? ["command", "input"] : []),
+    ...(options.isAnywhere || options.isPinAsked ? [] : ["node"]),
+  ];
 }
 
 function changesOf(
