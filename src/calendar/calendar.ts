@@ -3,6 +3,7 @@ import { limits } from "../core/limits.ts";
 import type { Timetable, Timing } from "../core/schedule/timetable.ts";
 import { cronTicks } from "./cron.ts";
 import { atTicks, everyTicks, repeatTicks } from "./intervals.ts";
+import { equivalentOf, systemdRefusal } from "./on-calendar.ts";
 import { invalidWhen } from "./refusal.ts";
 import type { Ticks } from "./ticks.ts";
 import { instantIn, nominalIn, utc, zoneNamed, type Zone } from "./zone.ts";
@@ -57,6 +58,8 @@ function ticksOf({ when: given, seed, anchor }: Timing, zone: Zone): Ticks {
   if (/^(?:CRON_)?TZ=/.test(when)) {
     throw invalidWhen(when, "it starts with a time zone; set that with --tz, or timezone in REST");
   }
+  const equivalent = equivalentOf(when);
+  if (equivalent !== undefined) throw systemdRefusal(when, equivalent);
   if (!when.startsWith("@")) return cronTicks({ when, seed }, zone);
   const word = when.split(/\s/, 1).join("").toLowerCase();
   const rest = when.slice(word.length).trim();

@@ -72,7 +72,7 @@ export function parseField(source: FieldSource, field: Field, text: string): Fie
 }
 
 function refuse({ when, field }: Reading, problem: string): never {
-  throw invalidWhen(when, `the ${field.name} ${problem}`, field.name);
+  throw invalidWhen(when, `the ${field.name} ${problem}`, { cronField: field.name });
 }
 
 function relativeDay(reading: Reading, item: string): string | undefined {

@@ -159,7 +159,7 @@ function parseDates(source: FieldSource, texts: readonly string[]): Dates {
   const dates = { pattern, domAndDow };
   if (domAndDow && !hasStar && dateFrom(dates, lastDecades) === undefined) {
     const problem = "no date matches both the day-of-month and the day-of-week; set one to *";
-    throw invalidWhen(source.when, problem, fields.day.name);
+    throw invalidWhen(source.when, problem, { cronField: fields.day.name });
   }
   return dates;
 }
@@ -177,7 +177,9 @@ function sixFields(when: string): string[] {
     if (field !== fields.month && isHourHashed) return "H";
     if (field !== fields.month && given.length === 6) return "*";
     const advice = "write * for every value, or H for one that is derived from the name";
-    throw invalidWhen(when, `? in the ${field.name} is ambiguous; ${advice}`, field.name);
+    throw invalidWhen(when, `? in the ${field.name} is ambiguous; ${advice}`, {
+      cronField: field.name,
+    });
   });
 }
 
@@ -197,7 +199,7 @@ function assertDayExists(when: string, days: FieldValues, months: FieldValues): 
   if (first <= longest) return;
   const advice = `use 1 to ${longest}, or L for the last day`;
   const problem = `the day-of-month ${first} never comes in that month; ${advice}`;
-  throw invalidWhen(when, problem, fields.day.name);
+  throw invalidWhen(when, problem, { cronField: fields.day.name });
 }
 
 /** croner gets only plain lists, so that its own syntax rules do not matter. */

@@ -7,10 +7,21 @@ export function quoted(text: string): string {
   return JSON.stringify(text.length > max ? `${text.slice(0, max)}…` : text);
 }
 
-/** `cronField` names the part of a cron expression that is wrong, if there is one. */
-export function invalidWhen(when: string, problem: string, cronField?: string): BlanketError {
+interface WhenDetails {
+  /** The part of a cron expression that is wrong. */
+  readonly cronField?: string;
+  /** What to write in place of another scheduler's syntax, and the zone that it named. */
+  readonly equivalent?: string;
+  readonly timezone?: string;
+}
+
+export function invalidWhen(
+  when: string,
+  problem: string,
+  details: WhenDetails = {},
+): BlanketError {
   return new BlanketError("FIELD_INVALID", `invalid schedule ${quoted(when)}: ${problem}.`, {
     field: "when",
-    ...(cronField === undefined ? {} : { cronField }),
+    ...details,
   });
 }

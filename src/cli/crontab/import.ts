@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 import { parseAnacrontab } from "../../calendar/anacrontab.ts";
 import { titlesOf } from "../../calendar/crontab-titles.ts";
 import { parseCrontab, type Crontab } from "../../calendar/crontab.ts";
+import { isSystemdUnit } from "../../calendar/systemd-unit.ts";
 import type { Client } from "../../client/client.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { toWrappedTask } from "../../core/schedule/cron-wrapper.ts";
@@ -27,6 +28,7 @@ import { readCrontab } from "./read-crontab.ts";
 import { renderImport } from "./render-import.ts";
 import { saveAsSchedule } from "./save-schedule.ts";
 import { filesOf, identify, isDeletedFrom, isEmptyDirectory } from "./sources.ts";
+import { adviseOnUnits, refuseUnits } from "./systemd-files.ts";
 
 const importFlags = {
   system: { kind: "switch", summary: "The file has a user column, as /etc/crontab does." },
@@ -79,7 +81,7 @@ export class ScheduleImport extends Command {
   static override summary = "Create schedules from a crontab.";
   static override description = [
     "The jobs behave as under cron: they run with /bin/sh in the home directory, take no slot, may overlap, and do not catch up. Importing a file again updates its schedules, keeps their time zone and node, and makes no duplicates.",
-    "Each line that cannot be imported is named on stderr, and the exit code is 2. The other lines are still imported. See docs/schedules.md#import-a-crontab.",
+    "Each line that cannot be imported is named on stderr, and the exit code is 2. The other lines are still imported. For a systemd timer, it prints the `schedule add` command to write. See docs/schedules.md#import-a-crontab.",
   ].join("\n\n");
   static override usage = "schedule import FILE…";
   static override examples = [
@@ -102,20 +104,27 @@ export class ScheduleImport extends Command {
     const files = filesOf(args.file);
     checkFlags(flags, files);
     const crontabs = new Map<string, Crontab>();
+    const units = new Map<string, string>();
     for (const file of files) {
       const text = await readCrontab(file);
+      if (isSystemdUnit(text)) {
+        units.set(file, text);
+        continue;
+      }
       const format = flags.system ? "system" : "user";
       const crontab = flags.anacron ? parseAnacrontab(text) : parseCrontab(text, format);
       const titles = titlesOf(text);
       const entries = crontab.entries.map((one) => ({ ...one, title: titles.get(one.line) }));
       crontabs.set(file, { ...crontab, entries });
     }
+    const client = connect(flags);
+    if (units.size > 0) await adviseOnUnits(units, client);
+    if (crontabs.size === 0) refuseUnits(units);
     const empty = [...crontabs].flatMap(([file, { entries }]) => (entries.length > 0 ? [] : file));
     refuseEmpty(
       flags,
       args.file.filter((path) => empty.includes(path) || isEmptyDirectory(path)),
     );
-    const client = connect(flags);
     const { results, unmatched } = await importAll(client, crontabs, args.file, flags);
     // A directory may well have a file with only comments, which matters only if it had jobs.
     refuseEmpty(
@@ -128,10 +137,11 @@ export class ScheduleImport extends Command {
     await print(
       flags.json
         ? asJson(asListed(results, stale, flags))
-        : renderImport(results, flags["dry-run"] === true),
+        : renderImport(results, flags["dry-run"]),
     );
     advise(results, unmatched, flags);
     report(results);
+    refuseUnits(units);
   }
 }
 

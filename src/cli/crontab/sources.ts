@@ -12,11 +12,11 @@ import { isLocalFile } from "../present/missing-files.ts";
 import { say } from "../terminal/terminal.ts";
 import type { ImportOptions } from "./crontab-schedules.ts";
 
-/** Replaces each directory with the files that cron would read in it. */
+/** Replaces each directory with the files that cron would read in it, and its systemd timers. */
 export function filesOf(paths: readonly string[]): readonly string[] {
   const files = paths.flatMap((path) => {
     const names = path === "-" ? undefined : orUndefined(() => readdirSync(path));
-    return names === undefined ? path : names.toSorted().flatMap((name) => cronFile(path, name));
+    return names === undefined ? path : filesIn(path, names.toSorted());
   });
   return [...new Map(files.map((file) => [resolve(file), file])).values()];
 }
@@ -32,11 +32,19 @@ function isCronFile(directory: string, name: string): boolean {
   return /^[\w-]+$/.test(name) && isLocalFile(join(directory, name));
 }
 
-function cronFile(directory: string, name: string): readonly string[] {
-  const path = join(directory, name);
-  if (isCronFile(directory, name)) return [path];
-  if (!name.startsWith(".")) say(harmless(`skipping ${path}, as cron does`));
-  return [];
+function filesIn(directory: string, names: readonly string[]): readonly string[] {
+  const withEnding = (ending: string) =>
+    names.filter((name) => name.endsWith(ending) && isLocalFile(join(directory, name)));
+  const crontabs = names.filter((name) => isCronFile(directory, name));
+  const timers = withEnding(".timer");
+  const units = timers.length + crontabs.length > 0 ? timers : withEnding(".service");
+  const read = [...crontabs, ...units];
+  const isUnitDirectory = crontabs.length === 0 && units.length > 0;
+  for (const name of isUnitDirectory ? [] : names) {
+    if (!read.includes(name) && !name.startsWith("."))
+      say(harmless(`skipping ${join(directory, name)}, as cron does`));
+  }
+  return read.map((name) => join(directory, name));
 }
 
 export function identify(file: string, given?: string): Pick<ImportOptions, "origin" | "source"> {

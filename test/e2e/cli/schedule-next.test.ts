@@ -1,10 +1,12 @@
 /** @module-tag smoke */
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { assert, test } from "vitest";
 
 import { createCli } from "../../support/cli.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
 
 // Nothing listens here: these commands need no node.
 const cli = createCli("http://127.0.0.1:1");
@@ -47,6 +49,26 @@ test.concurrent("a dry run lists entries and errors, and names each bad line", a
     { entries: entries.map(({ note: _note, ...entry }) => entry), errors },
   ]);
   for (const { line } of errors) expect(ended.err).toContain(`mistakes.crontab:${line}: `);
+});
+
+test("a systemd timer, its service and their directory get the command to write", async ({
+  expect,
+}) => {
+  const directory = await tempDirectory();
+  mkdirSync(join(directory, "photos.timer.d"));
+  const files = {
+    "photos.timer": "[Timer]\nOnCalendar=daily",
+    "photos.timer.d/override.conf": "[Timer]\nOnCalendar=\nOnCalendar=Sat *-*-* 06:00:00",
+    "photos.service": "[Service]\nExecStart=/bin/copy --all",
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
+  for (const name of ["photos.timer", "photos.service", "."]) {
+    const { code, err } = await cli.blanket("schedule", "import", join(directory, name));
+    expect([code, err.match(/schedule add .*/g)]).toEqual([
+      2,
+      [expect.stringMatching(/photos '0 6 \* \* sat' -t node:\S+ -- \/bin\/copy --all$/)],
+    ]);
+  }
 });
 
 test.concurrent("a subcommand has its own help and completion", async ({ expect }) => {
