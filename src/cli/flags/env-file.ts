@@ -2,14 +2,18 @@ import { readBytes } from "../../config/read-text.ts";
 import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isVariableName, nameAdvice } from "../../core/task-type/variable.ts";
+import { createScope, type Refuse, type Scope, type WrittenValue } from "./env-values.ts";
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Later files override earlier ones. @throws COMMAND_INVALID */
+interface EnvFile {
+  readonly file: string;
+  readonly bytes: Uint8Array;
+}
+
+/** @throws COMMAND_INVALID */
 export function readEnvFiles(paths: readonly string[] = []): Variables {
-  return Object.fromEntries(
-    paths.flatMap((path) => Object.entries(parseEnvFile(read(path), path))),
-  );
+  return parseEnvFiles(paths.map((file) => ({ file, bytes: read(file) })));
 }
 
 function read(path: string): Uint8Array {
@@ -22,12 +26,18 @@ function read(path: string): Uint8Array {
 }
 
 /**
- * Reads a dotenv file. Errors never quote the line, which may hold a secret.
+ * Reads dotenv files as if they were one. Errors never quote the line, which may hold a secret.
  *
  * @see docs/input.md#environment-files
  * @throws COMMAND_INVALID
  */
-export function parseEnvFile(bytes: Uint8Array, file: string): Variables {
+export function parseEnvFiles(files: readonly EnvFile[]): Variables {
+  const scope = createScope();
+  for (const file of files) assignAll(file, scope);
+  return scope.variables();
+}
+
+function assignAll({ file, bytes }: EnvFile, scope: Scope): void {
   const invalid = (line: number, message: string) =>
     new BlanketError("COMMAND_INVALID", `line ${line} of ${file} ${message}`, { file, line });
   const decoded = decodeText(bytes);
@@ -35,7 +45,6 @@ export function parseEnvFile(bytes: Uint8Array, file: string): Variables {
     throw new BlanketError("COMMAND_INVALID", `${file} ${decoded.problem}`, { file });
   }
   const text = decoded.text.replaceAll(/\r\n?/g, "\n");
-  const variables: Record<string, string> = {};
   // A blank line, a comment or an assignment. Only a quoted value continues past its line.
   const entries = text.matchAll(
     /[^\S\n]*(?:#[^\n]*|(?<isExported>export[ \t]+(?![ \t=]))?(?<name>[^=\n]*)(?:=(?:[^\S\n]*(?<quoted>'[^']*'|"(?:[^"\\]|\\.)*"))?(?<rest>[^\n]*))?)(?:\n|$)/gs,
@@ -49,15 +58,14 @@ export function parseEnvFile(bytes: Uint8Array, file: string): Variables {
     if (rest === undefined) return refuse("has no =; write NAME=VALUE, or start a comment with #");
     const key = name?.trimEnd() ?? "";
     if (!isVariableName(key)) refuse(`has an invalid name; ${nameAdvice}`);
-    const value = valueOf(groups, refuse);
-    variables[key] = value;
+    scope.assign(key, writtenValue(groups, refuse), refuse);
   }
-  return variables;
 }
 
-type Refuse = (message: string) => never;
-
-function valueOf({ isExported, quoted, rest = "" }: Partial<Variables>, refuse: Refuse): string {
+function writtenValue(
+  { isExported, quoted, rest = "" }: Partial<Variables>,
+  refuse: Refuse,
+): WrittenValue {
   const bare = rest.replace(/\s#.*/s, "").trim();
   if (quoted !== undefined && bare !== "")
     refuse("has text after its closing quote; check that the quotes match");
@@ -70,7 +78,8 @@ function valueOf({ isExported, quoted, rest = "" }: Partial<Variables>, refuse: 
     refuse("has a byte order mark, as if two files were joined; add a line break before it");
   if (isExported && /\s\w+=/.test(bare))
     refuse("may set several variables; put each on its own line, or quote the value");
-  return quoted === undefined ? bare : unquoted(quoted, refuse);
+  if (quoted === undefined) return { text: bare, quotes: "none" };
+  return { text: quoted.slice(1, -1), quotes: quoted.startsWith("'") ? "single" : "double" };
 }
 
 /**
@@ -81,16 +90,4 @@ function endsInQuotes(bare: string, whole: string): boolean {
   return [...parts].some(
     ({ index, 0: part }) => index < bare.length && index + part.length > bare.length,
   );
-}
-
-const escapes: Variables = { n: "\n", r: "\r", '"': '"', "\\": "\\", $: "$" };
-
-/** Programs disagree about other backslashes, and the one in "C:\new" is not meant as an escape. */
-function unquoted(quoted: string, refuse: Refuse): string {
-  const inner = quoted.slice(1, -1);
-  if (quoted.startsWith("'")) return inner;
-  const unclear = () =>
-    refuse("has an ambiguous backslash in double quotes; double it, or use single quotes");
-  if (/^[a-z]:\\[nr]/i.test(inner)) unclear();
-  return inner.replaceAll(/\\(.)/gs, (_, letter: string) => escapes[letter] ?? unclear());
 }

@@ -23,7 +23,7 @@ export const envFileFlag = {
     kind: "texts",
     value: "FILE",
     summary:
-      "Set the variables of a dotenv file; repeatable. Nothing in it is expanded. Later files override earlier ones, and -e overrides them all.",
+      "Set the variables of a dotenv file; repeatable. A value can use the variables of earlier lines. Later files override earlier ones, and -e overrides them all.",
   },
 } as const satisfies FlagTable;
 
