@@ -1,41 +1,57 @@
 import type { NewTask } from "../../client/submit.ts";
+import { describeComments, isComment, runsItemAsCommand } from "../../core/group/command-list.ts";
 import { inlineItems, numbered, parseRanges, plainItem } from "../../core/group/inline-items.ts";
 import type { Items } from "../../core/group/items.ts";
 import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";
 import { print, say } from "../terminal/terminal.ts";
 import type { EachFile } from "./each-file.ts";
-import { shellLineFor, typedLine } from "./item-placeholder.ts";
+import { shellLineFor, shellLineWithItem, typedLine } from "./item-placeholder.ts";
 import { checkItemFiles } from "./upload-items.ts";
 
 const commandsShownMax = 10;
 
 type Fields = Pick<NewTask, "array" | "gang">;
 
-/** `count` is null if it depends on the nodes. `words` have the marks of `markColumns`. */
+interface Planned {
+  /** Null if it depends on the nodes. */
+  readonly count: number | null;
+  readonly commands: readonly string[];
+  readonly skippedComments?: number;
+}
+
+/** `words` have the marks of `markColumns`. */
 export function plannedCommands(
   words: readonly string[],
   { array, gang }: Fields,
   file?: EachFile,
-): { readonly count: number | null; readonly commands: readonly string[] } {
-  const items = itemsOf(array, file);
-  if (items === undefined) {
+): Planned {
+  const given = itemsOf(array, file);
+  if (given === undefined) {
     return { count: array ? null : (gang ?? 1), commands: [typedLine(words)] };
   }
+  const isList = file !== undefined && file.table === undefined && !file.isUploads;
+  const items =
+    isList && runsItemAsCommand(shellLineWithItem(words, false)) ? commandsIn(given) : given;
   const length = Math.min(items.count, commandsShownMax);
   const commands = Array.from({ length }, (_unused, position) =>
     shellLineFor(words, items.at(position), items.indexAt(position)),
   );
-  return { count: items.count, commands };
+  const skippedComments = given.count - items.count;
+  return { count: items.count, commands, ...(skippedComments > 0 && { skippedComments }) };
 }
 
-export async function printPlanned(
-  planned: ReturnType<typeof plannedCommands>,
-  isJson: boolean,
-): Promise<void> {
+/** As the node will store them. */
+function commandsIn(items: Items): Items {
+  const lines = Array.from({ length: items.count }, (_unused, at) => items.at(at).text);
+  return inlineItems({ kind: "list", items: lines.filter((line) => !isComment(line)) });
+}
+
+export async function printPlanned(planned: Planned, isJson: boolean): Promise<void> {
   if (isJson) return print(asJson(planned));
-  const { count, commands } = planned;
+  const { count, commands, skippedComments } = planned;
   await print(commands.map((line) => `${line}\n`).join(""));
+  if (skippedComments !== undefined) say(describeComments(skippedComments));
   const size = count === null ? "one command on each node" : counted(count, "command");
   const isCut = commands.length === commandsShownMax && count !== commandsShownMax;
   const shown = isCut ? `, of which these are the first ${commandsShownMax}` : "";

@@ -2,6 +2,12 @@ import { submitterNames, type Person } from "../../core/access/owner.ts";
 import { checkedAs, runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { packsFeature } from "../../core/features.ts";
+import {
+  describeComments,
+  isComment,
+  takesCommandLines,
+  withoutComments,
+} from "../../core/group/command-list.ts";
 import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
 import { type ItemTable, readTable } from "../../core/group/item-table.ts";
@@ -21,7 +27,7 @@ import { assertNoGroupFile, itemsPath } from "../../core/spec/group-files.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/spec/spec.ts";
-import type { PlainSubmission, Submission } from "../../core/spec/submission.ts";
+import type { CheckContext, PlainSubmission, Submission } from "../../core/spec/submission.ts";
 import { isSubmittedType, stemOf } from "../../core/spec/submitted-file.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
@@ -68,6 +74,13 @@ interface Source {
   readonly items?: Items;
   readonly table?: ItemTable;
   readonly file?: FileReference;
+  /** The content of `file`, if it has one item on each line. */
+  readonly lines?: { readonly bytes: Uint8Array; readonly name: string };
+}
+
+interface LinkedSpec {
+  readonly spec: TaskSpec;
+  readonly warnings: readonly string[];
 }
 
 /** Items whose variables are checked at submission. A later one that is wrong fails its member. */
@@ -81,12 +94,14 @@ export async function linkedSpec(
   deps: LinkedSpecDeps,
   submission: Submission,
   submittedBy: string,
-  { owner, person, isSealed, stays }: Caller,
-): Promise<TaskSpec> {
+  caller: Caller,
+): Promise<LinkedSpec> {
+  const { owner, person } = caller;
   const { after: wanted = [], array, key, environment } = submission;
-  const context = { ...checkedAs(person), ...(isSealed && { isSealed }), stays };
+  const context = contextOf(caller);
   if (wanted.length === 0 && array === undefined) {
-    return checkedGroup(submission, await checkedSpec(deps, submission, submittedBy, context));
+    const plain = await checkedSpec(deps, submission, submittedBy, context);
+    return { spec: checkedGroup(submission, plain), warnings: [] };
   }
   const after = await findDependencies(deps, wanted, submitterNames(owner, submittedBy));
   const source = array && (await readSource(deps, array, submission.files));
@@ -97,16 +112,29 @@ export async function linkedSpec(
   });
   checkItems(deps, submission, source?.items);
   if (source) assertArrayIsClear(deps, submission, checked, source);
+  const kept = source && (await dropComments(deps, source, checked));
   const spec: TaskSpec = {
     ...checked,
     environment,
     ...(key !== undefined && { givenHash: givenHash(deps.ports.hash, submission) }),
     ...(after.length > 0 && { after }),
-    ...(array && source && (await arrayFields(deps, array, source, withPerson(checked, person)))),
+    ...(array && kept && (await arrayFields(deps, array, kept, withPerson(checked, person)))),
   };
   if (array?.pack && spec.array) assertPackable(arrayPlan(spec, spec.array));
   assertSpecSize(spec);
-  return checkedGroup(submission, withRequirements(spec, featuresOf(spec)));
+  return {
+    spec: checkedGroup(submission, withRequirements(spec, featuresOf(spec))),
+    warnings: commentWarnings(source, kept),
+  };
+}
+
+function contextOf({ person, isSealed, stays }: Caller): CheckContext {
+  return { ...checkedAs(person), ...(isSealed && { isSealed }), stays };
+}
+
+function commentWarnings(given: Source | undefined, kept: Source | undefined): readonly string[] {
+  const count = given && kept ? given.total - kept.total : 0;
+  return count > 0 ? [describeComments(count)] : [];
 }
 
 function featuresOf({ requires = [], after, array }: TaskSpec): readonly string[] {
@@ -228,8 +256,29 @@ async function readSource(
     stored: { kind: "file", format },
     total: items.count,
     file,
-    ...(table && { items, table }),
+    ...(table ? { items, table } : { lines: { bytes, name } }),
   };
+}
+
+/** Only a list of commands has comments. Elsewhere, a file's name may start with `#`. */
+async function dropComments(
+  { ports }: LinkedSpecDeps,
+  source: Source,
+  spec: TaskSpec,
+): Promise<Source> {
+  const type = entryOfTask(ports, spec)?.type;
+  if (type === undefined || !takesCommandLines(type, spec.environment)) return source;
+  const { stored, lines } = source;
+  if (stored.kind === "list") {
+    const items = stored.items.filter((item) => !isComment(item));
+    return { stored: { kind: "list", items }, total: items.length };
+  }
+  if (lines === undefined) return source;
+  const text = withoutComments(decodeItemText(lines.bytes, lines.name).text);
+  const { count } = readItemFile(new TextEncoder().encode(text), "lines", lines.name);
+  if (count === source.total) return source;
+  const { sha256, sizeBytes } = await storeText(ports, text);
+  return { stored, total: count, file: { path: itemsPath, sha256, sizeBytes } };
 }
 
 /** The format has no modes, so the files are private if their list is. */

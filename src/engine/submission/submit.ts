@@ -163,7 +163,7 @@ async function checkAll(
   const fromRun = (await isUnattendedTask(deps.replica, submittedFrom)) && {
     isFromRun: true as const,
   };
-  const checked = await linkedSpec(deps, submission, submittedBy, {
+  const { spec: checked, warnings } = await linkedSpec(deps, submission, submittedBy, {
     owner,
     person,
     isSealed,
