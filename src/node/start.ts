@@ -16,8 +16,6 @@ import { createPrometheusMetrics } from "../adapters/metrics-prometheus/metrics-
 import { createLibp2pNetwork } from "../adapters/network-libp2p/network-libp2p.ts";
 import { createLinuxPower } from "../adapters/power-linux/power-linux.ts";
 import { createSystemRandom } from "../adapters/random-system/random-system.ts";
-import { enterLeaf, openCgroups } from "../adapters/runner-keeper/cgroup-leaf.ts";
-import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
 import { createProcSockets } from "../adapters/sockets-proc/sockets-proc.ts";
 import { createTomlTypes, type TomlTypesDeps } from "../adapters/types-toml/types-toml.ts";
 import { timetable } from "../calendar/calendar.ts";
@@ -27,7 +25,6 @@ import { shippedWeb, webDirectory } from "../config/web-files.ts";
 import { withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
 import { peerAddressOf } from "../contract/config/peer-address.ts";
-import type { RunUser } from "../contract/keeper/as-user.ts";
 import { knownSecrets } from "../core/access/keyring.ts";
 import { supportedFeatures } from "../core/features.ts";
 import type { NodeId } from "../core/ids.ts";
@@ -69,8 +66,9 @@ import { ownBuild, readInstallation } from "./own-build.ts";
 import { withUsableFamilies } from "./peer-port.ts";
 import { createPlugins } from "./plugins.ts";
 import { createQueues, type Queues } from "./plugins/queues.ts";
-import { keeperEntry, packRunner } from "./programs.ts";
+import { packRunner } from "./programs.ts";
 import { assertNotRetired, checkRemoval, clearRemoval } from "./removal.ts";
+import { createRunner } from "./runner.ts";
 import { assertNoRunningOriginal } from "./running-original.ts";
 import { withSecondNode } from "./second-node.ts";
 import { sha256 } from "./sha256.ts";
@@ -256,7 +254,7 @@ async function openPorts(
   if (user === undefined) await closeTaskEntries(log, dataDirectory);
   const home = { ...config, isTemporary: temporary !== undefined, rejoin: options.rejoin };
   const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);
-  const keeper = createRunner({ clock, log }, home, environment["LD_LIBRARY_PATH"], user);
+  const keeper = createRunner({ clock, log }, home, environment, users.taskUser, user);
   const runner = users.taskUserFound ? withoutStarts(keeper, users) : keeper;
   await runner.start();
   stops.push(() => runner.disconnect());
@@ -320,23 +318,6 @@ async function claimMembership(
   const privateKey = await readFile(keyPath);
   await assertNoRunningOriginal({ clock, store }, { dataDirectory, nodeId, privateKey, cluster });
   return { cluster, nodeId, privateKey };
-}
-
-function createRunner(
-  deps: Pick<EnginePorts, "clock" | "log">,
-  {
-    dataDirectory,
-    enforcement,
-    cgroupDelegated,
-    isTemporary,
-  }: NodeConfig & { readonly isTemporary: boolean },
-  libraryPath: string | undefined,
-  user: RunUser | undefined,
-): EnginePorts["runner"] {
-  if (enforcement === "auto") enterLeaf(deps.log, cgroupDelegated);
-  if (user !== undefined) openCgroups();
-  const keeper = { keeperEntry, keeperFlags: isTemporary ? ["--temporary"] : [] };
-  return createKeeperRunner(deps, { ...keeper, dataDirectory, libraryPath, user, enforcement });
 }
 
 /** The number of types that load, and the names of those that do not. */

@@ -174,6 +174,8 @@ describe("a cluster that goes through 0.5.0", () => {
     expect(upgraded).toMatchObject({ code: 0, err: expect.not.stringContaining("drop-in") });
     expect(upgraded.out.match(/-next instead of 0\.5\.0/g)).toHaveLength(2);
     expect(await end()).toBe(7);
+    await otter.output("cp /bin/echo .local/bin/mine");
+    expect(await output("blanket run -t node:otter --follow -- mine found")).toBe("found");
   });
 
   test("the archive of 0.5.0 needs consent at a terminal", async () => {

@@ -93,6 +93,16 @@ describe("a new cluster with accounts", slow, () => {
     });
   });
 
+  test("a task finds the programs that its person has installed since", async () => {
+    await bea.output("mkdir -p .local/bin; cp /bin/echo .local/bin/mine");
+    const run = "blanket run -t node:rabbit --follow";
+    expect(await bea.output(`${run} -- mine found`)).toBe("found");
+    expect(await bea.output(`${run} --array 1-2 --pack 2 -- mine found {}`)).toContain("found 2");
+    expect(await cal.output(`${run} -- printenv PATH`)).toMatch(
+      /^(?!.*\.local.*:).*cal\/\.local\/bin$/,
+    );
+  });
+
   test("a token acts as its account, and a user who is not listed is refused", async () => {
     const [{ ada }] = site().machines;
     const token = await admin.output("blanket token create --scope submit --account cal");

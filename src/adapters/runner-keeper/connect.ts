@@ -141,7 +141,7 @@ export function sayStart(state: RunnerState, run: HeldRun): void {
   if (lack === undefined) {
     run.request = undefined;
     const lease = leaseUntilMs === undefined ? {} : { leaseUntilMs };
-    link?.say({ ...startLineOf(request, state.program.user), ...lease });
+    link?.say({ ...startLineOf(request, state.program), ...lease });
   } else {
     const reason = `the keeper is an older version that cannot ${lack}`;
     clock.after(0, () => held.take({ kind: "voided", id, attempt, reason }));

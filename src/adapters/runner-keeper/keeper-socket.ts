@@ -42,6 +42,7 @@ export interface KeeperProgram {
   readonly keeperFlags: readonly string[];
   readonly libraryPath?: string | undefined;
   readonly user?: RunUser | undefined;
+  readonly inherited?: Readonly<Record<string, string>>;
   readonly enforcement?: EnforcementMode;
 }
 

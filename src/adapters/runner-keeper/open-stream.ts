@@ -33,7 +33,7 @@ export async function openStream(
   }
   const line: StreamLine = {
     ...run,
-    ...(start && { start: startLineOf(start, program.user) }),
+    ...(start && { start: startLineOf(start, program) }),
   };
   await send({ kind: "data", bytes: Buffer.from(JSON.stringify(line)) });
   // Only now, so that a run which waits for this client learns that it has left.

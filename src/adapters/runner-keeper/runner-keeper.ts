@@ -34,6 +34,8 @@ export interface KeeperRunnerOptions {
   readonly libraryPath?: string | undefined;
   /** Runs every command as this user. The daemon must be root. */
   readonly user?: RunUser | undefined;
+  /** The variables that tasks inherit from the node. With its PATH, they also get `~/.local/bin`. */
+  readonly inherited?: Readonly<Record<string, string>>;
   /** Defaults to `auto`. */
   readonly enforcement?: EnforcementMode;
   /** `--fork` disables koffi. */

@@ -37,7 +37,7 @@ type Requirements = Sequence[str] | LocalPath
 HOME = '"$BLANKET_APP_TASK_RESULTS_DIRECTORY"'
 RUNNER_FILE = "blanket.runner.zip"
 REQUIREMENTS_FILE = f"{CALLS_DIRECTORY}/requirements.txt"
-# uv's installer puts it into ~/.local/bin, which the PATH of a service lacks.
+# uv's installer puts it into ~/.local/bin, which a task with its own PATH may lack.
 FIND_UV = (
     'uv=$(PATH=$PATH:~/.local/bin command -v uv) || { echo "requirements= needs uv. Install it on '
     '$BLANKET_NODE (pipx install uv), or choose other nodes with tags=." >&2; exit 127; }; '
