@@ -219,6 +219,15 @@ describe("a cluster without a local node", () => {
       /^\/var\/tmp\/blanket\/data\/results\//,
     );
     expect(await ada.output("du -sm .local | cut -f1")).toBe("1");
+
+    // Only rabbit, which has no node, has this program and the directory /tmp/project.
+    await ada.output("mkdir /tmp/project; cp /bin/echo /tmp/project/mine");
+    const mine = "PATH=$PATH:/tmp/project blanket run --follow -- mine found";
+    expect((await ada.run(`cd /tmp/project; ${mine}`)).err).toMatch(/install mine on \w+, /);
+    expect((await ada.run(mine)).err).toContain("--here --detach");
+    await ada.output("cp /tmp/project/mine .local/bin");
+    expect(await ada.output(mine)).toBe("found");
+
     const ids = `blanket ls nodes --json -u ssh://badger | grep '"id"' | sort`;
     const known = await ada.output(ids);
     await ada.output("blanket uninstall otter");

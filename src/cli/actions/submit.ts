@@ -199,7 +199,7 @@ async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promi
 /** The task's own failure decides the exit code, even if the download fails too. */
 async function finish(client: Client, task: TaskView, tell: Tell): Promise<void> {
   await download(client, task, tell);
-  reportEnd(task, tell["exit-code"] === true);
+  await reportEnd(client, task, tell["exit-code"] === true);
   if (task.state !== "SUCCESS") await sayFailures(client, task);
   const hint = tell.quiet === true || tell.json === true ? undefined : await packHint(client, task);
   if (hint !== undefined) say(hint);

@@ -3,10 +3,10 @@ import { BlanketError } from "../../core/errors.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { sayFailures } from "../groups/failures.ts";
-import { failureHint } from "../present/failure-hint.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
+import { fetchHint } from "./fetch-hint.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 import { taskCount } from "./task-ids.ts";
@@ -48,7 +48,7 @@ export async function waitForAll(
       });
       states.push(task.state);
       if (task.group && task.state !== (wanted ?? "SUCCESS")) groups.push(task);
-      refuseOtherEnd(task, wanted ?? "SUCCESS");
+      await refuseOtherEnd(client, task, wanted ?? "SUCCESS");
       if (quiet === true) return "";
       return json === true ? asJson(task) : `${taskSentence(task, Date.now())}\n`;
     },
@@ -74,9 +74,10 @@ function total(count: number, states: readonly TaskState[]): string {
   return `${taskCount(count)}: ${parts.join(", ")}`;
 }
 
-function refuseOtherEnd(task: TaskView, wanted: TaskState): void {
+async function refuseOtherEnd(client: Client, task: TaskView, wanted: TaskState): Promise<void> {
   // The task may have started and ended between two polls.
   if (task.state === wanted || (wanted === "RUNNING" && task.startedAt !== null)) return;
-  const sentences = [taskSentence(task, Date.now()).replace(/\.$/, ""), failureHint(task) ?? []];
+  const hint = await fetchHint(client, task);
+  const sentences = [taskSentence(task, Date.now()).replace(/\.$/, ""), hint ?? []];
   throw new BlanketError("TASK_FAILED", `${sentences.flat().join(". ")}.`, { id: task.id });
 }

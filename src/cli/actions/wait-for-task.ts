@@ -9,13 +9,13 @@ import { harmless } from "../../present/harmless.ts";
 import { goesOn } from "../connect/failures.ts";
 import { createApprovalNotifier } from "../groups/approvals.ts";
 import type { GroupLogOptions } from "../groups/logs.ts";
-import { failureHint } from "../present/failure-hint.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { shellCode } from "../terminal/exit-code.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { interruptedExitCode, interruption, raiseInterrupt, say } from "../terminal/terminal.ts";
+import { fetchHint } from "./fetch-hint.ts";
 import { printOutput } from "./print-output.ts";
 import { createTaskProgress, watchTaskProgress } from "./task-progress.ts";
 
@@ -190,7 +190,7 @@ async function watchReasons(
 }
 
 /** Fails the command if the task failed. With `pass`, uses the task's own exit code. */
-export function reportEnd(task: TaskView, pass: boolean): void {
+export async function reportEnd(client: Client, task: TaskView, pass: boolean): Promise<void> {
   if (task.state === "SUCCESS") return;
   const short = shortId(task.id);
   const logs = `blanket logs ${short}${task.group?.failed ? " --failed" : ""}`;
@@ -200,7 +200,7 @@ export function reportEnd(task: TaskView, pass: boolean): void {
   const code = reportFailure(
     new BlanketError("TASK_FAILED", `${sentence}${log}.`, { id: task.id }),
   );
-  const hint = failureHint(task);
+  const hint = await fetchHint(client, task);
   if (hint !== undefined) say(`${hint}.`);
   process.exitCode = (pass && shellCode(task)) || code;
 }

@@ -30,7 +30,7 @@ export class Attach extends Command {
     }
     const outcome = await attachTo(client, task, { signal: stopSignal() });
     try {
-      if (outcome.kind === "ended") exitAs(outcome.task);
+      if (outcome.kind === "ended") await exitAs(client, outcome.task);
       else if (task.tty) await detach(client, task, outcome.hasStarted);
     } finally {
       // A request into a silent network would keep the process alive.

@@ -6,6 +6,7 @@ import { isSubmittedType, submittedFilePath } from "../../core/spec/submitted-fi
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { liveUsageOf } from "../../present/usage.ts";
+import { fetchHint } from "../actions/fetch-hint.ts";
 import { asJson } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -68,7 +69,8 @@ export class Show extends Command {
       );
     }
     const screen = { ...readScreen(process.env), now: Date.now() };
-    await printColoured(renderTask(task, screen, live, open, logLosses));
+    const hint = await fetchHint(client, task);
+    await printColoured(renderTask(task, screen, live, open, logLosses, hint));
     if (task.group && !task.private) await printColoured(await describeGroup(client, task, screen));
   }
 }

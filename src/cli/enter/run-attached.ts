@@ -55,7 +55,7 @@ export async function runAttached(
     const ended = await attachOwn(client, submitted.task, signal);
     if (ended === undefined) return;
     await download(ended);
-    exitAs(ended);
+    await exitAs(client, ended);
   } finally {
     // A request into a silent network would keep the process alive.
     client.close();
@@ -136,8 +136,8 @@ export async function detach(client: Client, task: TaskView, hasStarted: boolean
 }
 
 /** A command's own exit code needs no comment, but a failure in the middle of a script does. */
-export function exitAs(task: TaskView): void {
+export async function exitAs(client: Client, task: TaskView): Promise<void> {
   const isOwnCode = task.state === "ERROR" && task.pid > 0 && statedReason(task) === null;
   if (isOwnCode && task.exitCode) process.exitCode = task.exitCode;
-  else reportEnd(task, true);
+  else await reportEnd(client, task, true);
 }

@@ -8,7 +8,7 @@ import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
-import { failureHint } from "../present/failure-hint.ts";
+import { fetchHint } from "../actions/fetch-hint.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { fit } from "../present/width.ts";
@@ -41,7 +41,7 @@ export async function itemViews(client: MemberSource, task: TaskView) {
 
 /** One line for each of a group's first failures, then one that counts the rest. */
 export async function failureLines(
-  client: MemberSource,
+  client: Client,
   group: TaskView,
   linesAfter?: (member: TaskView, isItem: boolean) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
@@ -63,7 +63,7 @@ export async function failureLines(
   if (more > 0)
     lines.push(`and ${countText(more)} more: blanket ps --group ${shortId(group.id)} -s failed`);
   const cause = first.find(({ task, isAllowed }) => task && !isAllowed)?.task;
-  const hint = cause && failureHint(cause);
+  const hint = cause && (await fetchHint(client, cause));
   return hint === undefined ? lines : [...lines, `${hint}.`];
 }
 

@@ -1,15 +1,19 @@
 import { causeOf } from "../../core/task/cause-of.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { backslashHint, missingFilesHint, unsentFileHint } from "./missing-files.ts";
-import { ownProgramHint } from "./own-program.ts";
+import { findOwnProgram, ownProgramHint } from "./own-program.ts";
 import { shortId } from "./short-id.ts";
 
-/** The next step after a failure whose cause is known, without a full stop. */
-export function failureHint(task: TaskView): string | undefined {
+/**
+ * The next step after a failure whose cause is known, without a full stop. `canRunHere` says that a
+ * node has the caller's directory.
+ */
+export function failureHint(task: TaskView, canRunHere = false): string | undefined {
   if (task.private) return undefined;
+  const own = findOwnProgram(task);
   return (
     memoryHint(task) ??
-    ownProgramHint(task) ??
+    (own && ownProgramHint(task, own, canRunHere)) ??
     backslashHint(task) ??
     missingFilesHint(task) ??
     unsentFileHint(task)

@@ -39,6 +39,7 @@ export function renderTask(
   live?: UsageView,
   open?: OpenCommandsView,
   logLosses: readonly LogLoss[] = [],
+  hint = failureHint(task),
 ): string {
   const rows: readonly Row[] = [
     ["id", task.id],
@@ -46,6 +47,7 @@ export function renderTask(
     ["state", stateText(task, now, colour)],
     ...(task.private ? publicRows(task, now) : detailRows(task, now, live, open)),
     ...(task.private ? [] : logRows(task, logLosses)),
+    ...(hint === undefined ? [] : [["hint", hint] as const]),
   ];
   const width = rows.reduce((most, [label]) => Math.max(most, label.length), 0);
   let last = "";
@@ -331,7 +333,7 @@ function copyRows(task: TaskView): readonly Row[] {
 
 /** One row for each file or tree, however many parts it has. */
 function uploadRows(task: TaskView): readonly Row[] {
-  const rows = [...Map.groupBy(task.files, ({ path }) => path)].map(([path, parts]): Row => {
+  return [...Map.groupBy(task.files, ({ path }) => path)].map(([path, parts]): Row => {
     const bytes = parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     const [{ unpack = false, executable = false } = {}] = parts;
     if (path === submittedFilePath)
@@ -342,8 +344,6 @@ function uploadRows(task: TaskView): readonly Row[] {
     if (unpack) return [label, `${name}/ (directory, ${bytes} bytes packed)`];
     return [label, `${name} (${bytes} bytes${executable ? ", executable" : ""})`];
   });
-  const hint = failureHint(task);
-  return hint === undefined ? rows : [...rows, ["hint", hint]];
 }
 
 /** A claim that is released uses up an attempt number, which would otherwise look like a retry. */

@@ -56,6 +56,17 @@ export async function sealCaller(
   return directory ? { ...submission, directory } : submission;
 }
 
+/** Like `sealCaller` for a dry run, which stores no variables. */
+export async function withCallersDirectory(
+  deps: SealDeps,
+  { sealedEnvironment: environment, cwdId: _id, ...submission }: QueuedSubmission,
+): Promise<QueuedSubmission> {
+  const { cwd, person = {} } = submission;
+  if (environment === undefined || cwd === undefined) return submission;
+  const directory = await deps.localDirectories.bind(cwd, person, environment[directoryIdVariable]);
+  return directory ? { ...submission, directory } : submission;
+}
+
 /** @throws as `LocalDirectories.assertShared` does */
 export async function assertDirectoryShared(
   deps: SealDeps,

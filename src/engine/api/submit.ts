@@ -18,6 +18,7 @@ import {
   assertDirectoryShared,
   sealCaller,
   sealSecrets,
+  withCallersDirectory,
 } from "./seal-environment.ts";
 
 interface SubmitApiDeps extends FindUploadsDeps, SealDeps, InputsDeps {
@@ -68,13 +69,12 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       const latest = (await deps.replica.fetch(record.id)) ?? record;
       return { task: presenter.show(latest), created, warnings };
     },
-    async previewSubmission(
-      { sealedEnvironment: _sealed, cwdId: _id, ...submission },
-      submittedBy,
-    ) {
-      await assertAcceptable(submission);
+    async previewSubmission(given, submittedBy) {
+      await assertAcceptable(given);
+      const submission = await withCallersDirectory(deps, given);
       const sealed = await sealSecrets(deps, submission.type, submission, true);
       const { spec, warnings } = await submitter.check(sealed, submittedBy);
+      await assertDirectoryShared(deps, spec);
       return { ...(await previewOf(deps, spec)), warnings };
     },
     async upload(chunks, expected) {

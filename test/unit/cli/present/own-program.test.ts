@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, expect, test } from "vitest";
 
-import { ownProgramHint } from "../../../../src/cli/present/own-program.ts";
+import { findOwnProgram, ownProgramHint } from "../../../../src/cli/present/own-program.ts";
 
 const prefix = mkdtempSync(join(tmpdir(), "blanket-own-"));
 mkdirSync(join(prefix, "bin"));
@@ -13,11 +13,11 @@ for (const name of ["torchrun", "blanket"]) writeFileSync(join(prefix, "bin", na
 afterAll(() => rmSync(prefix, { recursive: true }));
 
 const PATH = `${prefix}/bin:/usr/bin:/bin`;
-const hintFor = (DEFAULT_COMMAND: string, fields = {}, variables = {}) =>
-  ownProgramHint(
-    { exitCode: 127, defaultEnv: { DEFAULT_COMMAND }, ...fields },
-    { PATH, ...variables },
-  );
+function hintFor(DEFAULT_COMMAND: string, fields = {}, variables = {}, canRunHere = true) {
+  const task = { exitCode: 127, node: "otter", defaultEnv: { DEFAULT_COMMAND }, ...fields };
+  const own = findOwnProgram(task, { PATH, ...variables });
+  return own && ownProgramHint(task, own, canRunHere);
+}
 
 test.each(["torchrun", "cd src && A=1 torchrun x.py", "ls | torchrun", "echo $(torchrun)"])(
   "%s names the flag",
@@ -36,4 +36,10 @@ test.each([
 
 test.each(["CONDA_PREFIX", "VIRTUAL_ENV"])("any failure gets it for a program in %s", (name) => {
   expect(hintFor("torchrun", { exitCode: 1 }, { [name]: prefix })).toContain("--here --detach");
+});
+
+test.each([127, 1])("if no node has the directory, code %i names the node instead", (exitCode) => {
+  const hint = hintFor("torchrun", { exitCode }, { VIRTUAL_ENV: prefix }, false);
+  expect(hint).toMatch(/install .* on otter/);
+  expect(hint).not.toContain("--here");
 });
