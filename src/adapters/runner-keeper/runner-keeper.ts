@@ -34,7 +34,7 @@ export interface KeeperRunnerOptions {
   readonly libraryPath?: string | undefined;
   /** Runs every command as this user. The daemon must be root. */
   readonly user?: RunUser | undefined;
-  /** The variables that tasks inherit from the node. With its PATH, they also get `~/.local/bin`. */
+  /** What tasks inherit from the node. With its PATH, they also get `~/.local/bin`. */
   readonly inherited?: Readonly<Record<string, string>>;
   /** Defaults to `auto`. */
   readonly enforcement?: EnforcementMode;

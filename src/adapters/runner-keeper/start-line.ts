@@ -33,7 +33,7 @@ export function startLineOf(
 }
 
 /**
- * Adds the user's `~/.local/bin`, which a login has and a service lacks, unless the task has its own
+ * Adds the user's `~/.local/bin`, which a login has and a service lacks, unless the task sets
  * PATH. It comes last, so it replaces no program, not even `blanket` in a home that nodes share.
  */
 function withOwnPrograms(

@@ -12,7 +12,7 @@ export async function fetchHint(client: HintSource, task: TaskView): Promise<str
   return failureHint(task, mayNameHere && (await succeeds(canRunHere(client))));
 }
 
-/** Tries `run --here --detach` as a dry run. Each names one node, because a silent one would pass. */
+/** Makes a dry run of `--here --detach` for each live node, because a silent one would pass. */
 async function canRunHere(client: HintSource): Promise<boolean> {
   const { directoryIdVariable } = await import("../../core/placement/local-directory.ts");
   const { directoryId } = await import("../../config/directory-id.ts");

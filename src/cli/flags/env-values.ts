@@ -1,5 +1,5 @@
 // The values of a dotenv file: escapes, and references to earlier lines. Shells, Compose and the
-// dotenv libraries disagree about the rest, and a task may run on another machine, so it is refused.
+// dotenv libraries disagree about the rest, so it is refused.
 
 import { limits } from "../../core/limits.ts";
 import { isSecretName, maskValue } from "../../core/task-type/mask.ts";
