@@ -36,7 +36,7 @@ async function entryOf(database: string, key: string): Promise<readonly string[]
   }
 }
 
-/** getent(1) takes any digits for a uid. id(1) first tries them as a name, such as a student number. */
+/** getent(1) takes digits for a uid. id(1) first tries them as a name, like a student number. */
 async function passwdKeyOf(user: string | number): Promise<string> {
   if (typeof user === "number" || !/^\d+$/.test(user)) return String(user);
   try {

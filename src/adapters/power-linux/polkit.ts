@@ -1,6 +1,6 @@
 import { systemOutput } from "../../config/accounts.ts";
 
-/** The file for the manual's rule on this machine. Undefined if polkit does not tell its version. */
+/** The file for the manual's rule on this machine. Undefined if polkit gives no version. */
 export function findPolkitRuleFile(): Promise<string | undefined> {
   return systemOutput("pkaction", ["--version"]).then(polkitRuleFile, () => undefined);
 }

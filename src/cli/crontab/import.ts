@@ -232,7 +232,7 @@ async function importAll(
   return { results, unmatched };
 }
 
-/** A crontab with jobs on two nodes counts as two crontabs, so the next import would double some. */
+/** A crontab with jobs on two nodes counts as two crontabs, so an import would double some. */
 function refusePartialMove(
   { entries, errors }: Crontab,
   existing: readonly Existing[],

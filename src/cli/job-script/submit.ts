@@ -1,5 +1,5 @@
-// `blanket submit ./job.sh`. Like sbatch, it queues a copy of the script, so that the next edit does
-// not change a job that still waits.
+// `blanket submit ./job.sh`. Like sbatch, it queues a copy of the script, so that the next edit
+// does not change a job that still waits.
 
 import { basename, isAbsolute, relative } from "node:path";
 

@@ -16,8 +16,8 @@ interface GangNode extends NodeAddresses {
 }
 
 /**
- * Prefers an address that a connection already uses, then one on another node's subnet, and then the
- * node's own ranking. It uses IPv6 only if it must, because many programs listen only on IPv4.
+ * Prefers an address that a connection already uses, then one on another node's subnet, and then
+ * the node's own ranking. It uses IPv6 only if it must, because many programs listen only on IPv4.
  */
 export function chooseHosts(nodes: readonly GangNode[]): readonly string[] {
   const all = nodes.map(routableHosts);

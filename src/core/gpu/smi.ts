@@ -75,8 +75,8 @@ export function withInstances(cards: readonly SmiCard[], list: string): readonly
 }
 
 /**
- * A profile such as `1g.10gb` has the size, rounded to whole gigabytes. `1c.3g.20gb` is one of three
- * compute slices that share those 20 GB, so it gets a third.
+ * A profile such as `1g.10gb` has the size, rounded to whole gigabytes. `1c.3g.20gb` is one of
+ * three compute slices that share those 20 GB, so it gets a third.
  */
 function memoryBytesOf(profile: string): number | undefined {
   const gigabytes = numberOf(/\.(\d{1,4})gb/.exec(profile)?.[1]);

@@ -4,7 +4,7 @@
 export interface WriteBehind {
   /** Call it after each write. */
   wrote(bytes: number): void;
-  /** Makes all writes durable. It also fails if an earlier sync did, which may have taken the error. */
+  /** Makes all writes durable. It fails if any sync did, because only one may see an error. */
   finish(): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** Goal: a job script's lines become the task's options, are named as not followed, or are refused. */
+/** Goal: a job script's lines become options, are named as not followed, or are refused. */
 import { describe, expect, it } from "vitest";
 
 import { parseSchedule, patchSchedule } from "../../../../src/contract/rest/schedule.ts";
