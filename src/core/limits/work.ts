@@ -50,6 +50,8 @@ export const workLimits = {
   /** The end of the log in a message, and in one whose rule has the event `output`. */
   messageLogCharactersMax: 2_500,
   messageOutputCharactersMax: 25_000,
+  /** How much of a log with progress bars is read for a message. All of it has to be masked. */
+  messageRedrawnBytesMax: 256 * 1024,
   /** Imported cron jobs that a node runs at once, without slots. */
   crontabJobsMax: 200,
   /** Items of each step in the preview of a submission, which a person reads. */

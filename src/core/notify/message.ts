@@ -271,10 +271,13 @@ export function withLog(
   return { ...message, log: endOf(plainLog(log), max) };
 }
 
+/** A line that was redrawn with `\r`, such as a progress bar, keeps only its last state. */
 export function plainLog(log: string): string {
   return log
     .replaceAll(/\p{Cc}\[[\d;?]*[A-Za-z]/gu, (match) => (match.startsWith("\u001B") ? "" : match))
-    .replaceAll(/\r\n?/g, "\n")
+    .split("\n")
+    .map((line) => line.split("\r").findLast((state) => state.trim() !== "") ?? "")
+    .join("\n")
     .replaceAll(/[^\P{Cc}\n\t]/gu, "\uFFFD");
 }
 

@@ -179,7 +179,8 @@ async function withCauses(deps: ComposeDeps, message: Message, group: TaskRecord
     const { failed, subjects } = await maskFailures(deps, first, own);
     const max = logCharactersMax(group);
     const logged = subjects[first.findIndex(({ task }) => task?.node)] ?? own;
-    const log = logged.mask.log(await firstLogEnd(deps, first, 4 * max).catch(missingLog));
+    const end = await readEnough((bytesMax) => firstLogEnd(deps, first, bytesMax), max);
+    const log = logged.mask.log(end);
     return withLog({ ...message, failed, moreFailed: more }, log, max);
   } catch (error) {
     return withLog(message, `[the failures are not available: ${errorMessage(error)}]`);
@@ -197,6 +198,12 @@ function logCharactersMax({ decided }: TaskRecord): number {
 
 /** A missing log must not delay the message. */
 export function logEnd({ copies }: ComposeDeps, record: TaskRecord): Promise<string> {
+  return readEnough((bytesMax) => copies.logEnd(record, bytesMax), logCharactersMax(record));
+}
+
+async function readEnough(read: (bytesMax: number) => Promise<string>, charactersMax: number) {
   // No character has more bytes than this, so a log that was cut here is also marked as cut.
-  return copies.logEnd(record, 4 * logCharactersMax(record)).catch(missingLog);
+  const end = await read(4 * charactersMax).catch(missingLog);
+  // The redraws of a progress bar shrink to one line, which leaves room for earlier ones.
+  return /\r[^\r\n]/.test(end) ? read(limits.messageRedrawnBytesMax).catch(() => end) : end;
 }

@@ -155,6 +155,17 @@ test("a job that prints its command and its variables leaks none of them", async
   expect(await cli.output("schedule", "show", name)).toContain(line);
 });
 
+test("a long progress bar leaves room for the lines before it", async () => {
+  const bar = String.raw`for i in $(seq 300); do printf '\r%0100d' $i; done`;
+  const { id } = await rabbit.submit({
+    type: "bash_task",
+    environment: { DEFAULT_COMMAND: `echo loading; ${bar}; echo; echo broken; false` },
+    notify: { to: ["ops"] },
+  });
+  await delivered(id, 1);
+  expect(bodiesFor(id)[0].log).toMatch(/^loading\n0+300\nbroken\n$/);
+});
+
 test("short secrets and sealed values stay out of a message", async () => {
   const { id } = await rabbit.submit({
     type: "bash_task",
