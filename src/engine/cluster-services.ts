@@ -2,6 +2,7 @@ import type { ImportHere } from "./data-sets/import.ts";
 import { createVoteMover } from "./evacuation/vote-mover.ts";
 import { createTaskTakeover } from "./groups/task-takeover.ts";
 import { createHoursSync } from "./hours/sync.ts";
+import { createChannelPauses } from "./notifications/pauses.ts";
 import { createBulkHandler } from "./peer-api/bulk-requests.ts";
 import { createCluster } from "./peer-api/cluster.ts";
 import { createLocalStatus } from "./peer-api/local-status.ts";
@@ -79,7 +80,12 @@ export function createClusterServices(tasks: TaskServices, importHere: ImportHer
   const inhibitSleep = tasks.options.sleeps && tasks.ports.power?.inhibitSleep;
   if (inhibitSleep) tasks.lifecycle.add(createStayAwake(tasks, inhibitSleep));
   const own = { localStatus, antiEntropy, broadcast, openCommands, gpuWatch, serveStream, waker };
-  const base = { ...tasks, ...own, hoursSync: createHoursSync(tasks) };
+  const base = {
+    ...tasks,
+    ...own,
+    hoursSync: createHoursSync(tasks),
+    channelPauses: createChannelPauses(tasks),
+  };
   const services = { ...base, keySpaceRepair, usageMeter, taskTakeover: createTaskTakeover(base) };
   const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });
   const handleNodeRequest = createNodeRequestHandler({ ...services, importHere });

@@ -7,14 +7,18 @@ export interface Courier {
    * Resolves once the receiver has accepted the message. Settles within `limits.messageSendMsMax`,
    * plus `limits.mailConfirmMsMax` for a mail. An error's message contains none of the channel's
    * secrets, so it may be stored and shown.
-   * @throws a `Refusal` if the receiver has said more than "not now"
+   * @throws a `Refusal` if the receiver has answered, and another error if it was not reached
    */
   send(channel: WebhookChannel | HeartbeatChannel | MailChannel, message: Message): Promise<void>;
 }
 
-interface RefusalTerms {
-  /** Another try would change nothing. */
+export interface RefusalTerms {
+  /** No correction could get this message to those who lack it, so it is not tried again. */
   readonly isFinal?: boolean;
+  /** Waiting will not help, but a correction of the channel or at its server may. */
+  readonly isLasting?: boolean;
+  /** A mail server has refused this mail's recipients or content, and may take other people's. */
+  readonly isAboutMail?: boolean;
   readonly retryAfterMs?: number;
   /** Those of a mail channel's `to` who have accepted the mail. */
   readonly accepted?: readonly string[];

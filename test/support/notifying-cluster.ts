@@ -15,10 +15,12 @@ export async function startNotifying(names: string[], members = {}) {
   const broken = new Set<string>();
   /** What the next tries throw. */
   const refusals: Error[] = [];
+  /** `refuse` returns what a try throws, if anything. */
+  const receiver = { refuse: undefined };
   const courierOf = (sender: string) => ({
     async send(channel, message) {
       tries.push({ ...message, sender, channel });
-      const refusal = refusals.shift();
+      const refusal = refusals.shift() ?? receiver.refuse?.(tries.at(-1));
       if (refusal) throw refusal;
       if (broken.has(sender)) throw new Error("the receiver is down");
       sent.push({ ...message, sender });
@@ -45,6 +47,7 @@ export async function startNotifying(names: string[], members = {}) {
     tries,
     broken,
     refusals,
+    receiver,
     at,
     submit,
     events: () => sent.map(({ event }): string => event),

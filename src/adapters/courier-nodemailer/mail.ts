@@ -1,11 +1,14 @@
 import { once } from "node:events";
 import { Socket } from "node:net";
+import { hostname } from "node:os";
 import { domainToASCII } from "node:url";
 
 import { createTransport } from "nodemailer";
 
+import { greetingName } from "../../core/notify/addresses.ts";
 import { bareAddress, type MailChannel } from "../../core/notify/channel.ts";
 import { headline, mailText } from "../../core/notify/formats.ts";
+import { receiverReason } from "../../core/notify/message-mask.ts";
 import type { Message } from "../../core/notify/message.ts";
 import { Refusal } from "../../ports/courier.ts";
 import { certificateProblem } from "./certificate.ts";
@@ -13,6 +16,8 @@ import { certificateProblem } from "./certificate.ts";
 /** Nodemailer's error for one recipient, or for the whole mail. */
 interface SmtpError extends NodeJS.ErrnoException {
   readonly originalCode?: string | undefined;
+  /** The SMTP command that failed. */
+  readonly command?: string | undefined;
   readonly responseCode?: number | undefined;
   readonly response?: string | undefined;
   readonly rejectedErrors?: readonly SmtpError[] | undefined;
@@ -32,8 +37,7 @@ export async function sendMail(
   const refusals = await Promise.race([submit(channel, message, socket, handedOver), timeout])
     .then(
       (sent): readonly SmtpError[] => sent.rejectedErrors ?? [],
-      (error: SmtpError) =>
-        error.rejectedErrors ?? Promise.reject(new Error(describe(channel, error))),
+      (error: SmtpError) => error.rejectedErrors ?? Promise.reject(failureOf(channel, error)),
     )
     .finally(() => socket.destroy());
   if (refusals.length === 0) return;
@@ -42,7 +46,23 @@ export async function sendMail(
   const temporary = refusals.find(({ responseCode = 0 }) => responseCode < 500);
   const count = `${refusals.length} of ${channel.to.length} recipients`;
   const reason = masked(channel, (temporary ?? refusals[0])?.response ?? "no reason given");
-  throw new Refusal(`the server refused ${count}: ${reason}`, { isFinal: !temporary, accepted });
+  throw new Refusal(`the server refused ${count}: ${reason}`, {
+    // A server that refuses every recipient may be refusing to relay, which can be corrected.
+    isFinal: !temporary && accepted.length > 0,
+    isLasting: !temporary,
+    isAboutMail: true,
+    accepted,
+  });
+}
+
+/** RFC 5321, 4.2.1: a client should not repeat a request that got a code from 500. */
+function failureOf(channel: MailChannel, error: SmtpError): Error {
+  const { responseCode, command } = error;
+  if (responseCode === undefined) return new Error(describe(channel, error));
+  return new Refusal(describe(channel, error), {
+    isLasting: responseCode >= 500,
+    isAboutMail: command === "DATA",
+  });
 }
 
 /** Nodemailer sends a domain in Punycode. */
@@ -53,9 +73,10 @@ function comparable(address: string): string {
 }
 
 function submit(channel: MailChannel, message: Message, socket: Socket, handedOver: () => void) {
-  const { host, port, tls, ca, login, from, to } = channel;
+  const { host, port, tls, ca, login, from, to, helo } = channel;
   const transport = createTransport({
     socket,
+    name: helo ?? greetingName(hostname(), comparable(from).replace(/.*@/, "")),
     host,
     port,
     secure: tls === "implicit",
@@ -93,10 +114,14 @@ function describe(channel: MailChannel, error: SmtpError): string {
 
 /** A server may quote the credentials, plain or in base64, in its response. */
 function masked({ login }: MailChannel, response: string): string {
-  if (login === undefined) return response;
+  if (login === undefined) return receiverReason(response, []);
   const { user, password } = login;
   const encoded = [`\0${user}\0${password}`, password].map((text) =>
     Buffer.from(text).toString("base64"),
   );
-  return [...encoded, password].reduce((text, secret) => text.replaceAll(secret, "***"), response);
+  const hidden = [...encoded, password].reduce(
+    (text, secret) => text.replaceAll(secret, "***"),
+    response,
+  );
+  return receiverReason(hidden, [password]);
 }

@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import http, { type IncomingMessage, type OutgoingHttpHeaders, STATUS_CODES } from "node:http";
+import http, { type IncomingMessage, type OutgoingHttpHeaders } from "node:http";
 import https from "node:https";
 
 import { limits } from "../../core/limits.ts";
@@ -13,6 +13,7 @@ import { webhookBody } from "../../core/notify/chat.ts";
 import type { Message } from "../../core/notify/message.ts";
 import { Refusal } from "../../ports/courier.ts";
 import { certificateProblem } from "./certificate.ts";
+import { refusalIn } from "./refusal.ts";
 
 interface CallFacts {
   readonly now: number;
@@ -25,13 +26,22 @@ interface CallFacts {
  * @see https://healthchecks.io/docs/http_api/
  */
 const droppedPings = new Map([
-  ["OK (not found)", "the monitor has no check with this URL; correct the channel's url"],
-  ["OK (rate limited)", "the monitor gets too many calls and ignored this one; call it less often"],
+  [
+    "OK (not found)",
+    { why: "the monitor has no check with this URL; correct the channel's url", isLasting: true },
+  ],
+  [
+    "OK (rate limited)",
+    {
+      why: "the monitor gets too many calls and ignored this one; call it less often",
+      isLasting: false,
+    },
+  ],
 ]);
 
 /**
- * Sends a message. It follows no redirect. Its errors hold only codes and none of the server's
- * text, because the URL is often the secret.
+ * Sends a message. It follows no redirect. Its errors never quote the URL, which is often the
+ * secret.
  * @see https://www.standardwebhooks.com
  */
 export async function call(
@@ -44,18 +54,15 @@ export async function call(
   const all = { "user-agent": "blanket", ...headers, ...channel.headers };
   const response = await request(channel, all, body, facts);
   const { statusCode: status = 0 } = response;
+  if (status < 200 || status >= 300) throw await refusalIn(response, channel, facts);
   const dropped = status === 200 ? await whyDropped(response) : undefined;
   response.destroy();
-  if (dropped !== undefined) throw new Error(dropped);
-  if (status >= 200 && status < 300) return;
-  const problem = `the receiver responded with ${status} ${STATUS_CODES[status] ?? ""}`.trim();
-  const retryAfterMs = delayOf(response.headers["retry-after"] ?? "", facts.now);
-  throw new Refusal(problem + adviceOn(status, body), { isFinal: status === 410, retryAfterMs });
+  if (dropped !== undefined) throw new Refusal(dropped.why, { isLasting: dropped.isLasting });
 }
 
 /** Reads only as long as the body can still be one of `droppedPings`. */
-function whyDropped(response: IncomingMessage): Promise<string | undefined> {
-  return new Promise((resolve) => {
+function whyDropped(response: IncomingMessage) {
+  return new Promise<ReturnType<typeof droppedPings.get>>((resolve) => {
     let body = "";
     response.setEncoding("utf8").on("data", (chunk: string) => {
       body += chunk;
@@ -124,18 +131,6 @@ function request(
     sent.on("close", () => reject(new Error("the connection closed without a response")));
     sent.end(body);
   });
-}
-
-/** `Retry-After` is in seconds, or is a date. */
-function delayOf(header: string, now: number): number {
-  const ms = /^[\d.]+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - now;
-  return ms > 0 ? Math.min(Math.ceil(ms), limits.retryAfterMsMax) : 0;
-}
-
-function adviceOn(status: number, body: string | undefined): string {
-  if (status >= 300 && status < 400) return "; redirects are not followed";
-  const isAboutBody = body !== undefined && [400, 413, 415, 422].includes(status);
-  return isAboutBody ? "; check that the channel's format suits this server" : "";
 }
 
 function sign(secret: string, content: string): string {

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { ChannelTest } from "../../core/notify/view.ts";
+import type { ChannelTest, ChannelView } from "../../core/notify/view.ts";
 import { describeBadChannelName, isChannelName } from "../../core/spec/notify-rule.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
@@ -19,7 +19,7 @@ export class Notify extends Command {
   static override summary = "List and test notification channels.";
   static override description = [
     "A channel is a [channels.NAME] table in a node's config. Tasks, task types and schedules send messages to it with --notify or a [notify] table.",
-    "`test` sends one message from a node that has the channel, and exits with code 1 and the receiver's error if it is not accepted. See docs/notifications.md.",
+    "`test` sends one message from a node that has the channel, and exits with code 1 and the receiver's error if it is not accepted. If it is, a paused channel resumes. See docs/notifications.md.",
   ].join("\n\n");
   static override usage = "notify ls|test NAME";
   static override examples = ["blanket notify ls", "blanket notify test ops"];
@@ -65,6 +65,7 @@ async function list(client: Client, isJson: boolean): Promise<void> {
   const channels = await client.channels();
   if (isJson) return print(asJson(channels));
   if (channels.length === 0) return print("no channels\n");
+  const screen = readScreen(process.env);
   const rows = channels.map(({ name, kind, isDefault, nodes, ownerNodes, pending, error }) =>
     [
       name,
@@ -74,7 +75,14 @@ async function list(client: Client, isJson: boolean): Promise<void> {
       error ?? "-",
     ].map(harmless),
   );
-  return print(
-    renderTable(["NAME", "KIND", "NODES", "PENDING", "ERROR"], rows, readScreen(process.env)),
-  );
+  const table = renderTable(["NAME", "KIND", "NODES", "PENDING", "ERROR"], rows, screen);
+  const pauses = channels.map(describePause).join("");
+  return print(pauses === "" ? table : `${table}\n${pauses}`);
+}
+
+/** It repeats the error, which a narrow terminal cuts off in the table. */
+function describePause({ name, error, pausedUntil }: ChannelView): string {
+  if (pausedUntil === undefined) return "";
+  const pause = harmless(`${name} is paused until ${pausedUntil}: ${error}`);
+  return `${pause}\nOnce that is corrected, \`blanket notify test ${harmless(name)}\` ends the pause.\n`;
 }

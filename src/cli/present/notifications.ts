@@ -17,10 +17,11 @@ export function describeNotify({ on, to, overdue = 0, afterFailures }: NotifyVie
 
 /** Such as "failure to ops: delivered by rabbit at 2027-01-05T10:00:00.000Z". */
 export function describeNotification(message: NotificationView): string {
-  const { event, channel, account, state, node, at, error, summary } = message;
+  const { event, channel, account, state, node, at, error, pausedUntil, summary } = message;
+  const next = pausedUntil === undefined ? "will retry" : `paused until ${pausedUntil}`;
   const how = summary === null ? "" : " in a summary";
   const details = {
-    pending: error === null ? "pending" : `pending, will retry: ${error}`,
+    pending: error === null ? "pending" : `pending, ${next}: ${error}`,
     failed: `given up at ${at}: ${error}`,
     delivered: `delivered${how} by ${node} at ${at}${error === null ? "" : `, but ${error}`}`,
     withheld: `not sent, because ${error}`,

@@ -4,7 +4,7 @@ import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
-import { isOwnerTemplate, ownerPlaceholder } from "../../core/notify/addresses.ts";
+import { isGreetingName, isOwnerTemplate, ownerPlaceholder } from "../../core/notify/addresses.ts";
 import {
   type Alerting,
   bareAddress,
@@ -56,6 +56,7 @@ const mail = Type.Object(
     ca: Type.Optional(text),
     user: Type.Optional(text),
     password: Type.Optional(text),
+    helo: Type.Optional(text),
     from: text,
     to: Type.Array(text, { minItems: 1 }),
   },
@@ -79,6 +80,7 @@ const descriptions = {
   ca: "A PEM file with the only CA certificates to trust. Default: those of the machine.",
   user: "The user name for the SMTP server.",
   password: "The password for the SMTP server.",
+  helo: "The name with which the node greets the SMTP server. Default: the host name, with the domain of from if it has none.",
   from: "The sender's address.",
   to: "The recipients' addresses. One can have {owner}, for the account of the task's owner.",
   type: "The task type to submit for each message.",
@@ -226,7 +228,7 @@ function readWebhook(given: Static<typeof webhook>, reader: ChannelReader): Webh
 }
 
 function readMail(given: Static<typeof mail>, reader: ChannelReader): MailChannel {
-  const { host, user, password, ca, from, to } = given;
+  const { host, user, password, ca, helo, from, to } = given;
   if (!/^[\w.-]+$|^[\da-f]*:[\da-f]*:[\da-f:.]*$/i.test(host)) {
     reader.refuse(
       "host",
@@ -240,6 +242,8 @@ function readMail(given: Static<typeof mail>, reader: ChannelReader): MailChanne
     );
   }
   if (!isAddress(from)) reader.refuse("from", "from must be one mail address.");
+  if (helo !== undefined && !isGreetingName(helo))
+    reader.refuse("helo", "helo must be a host name, such as rabbit.example.org.");
   return {
     kind: "mail",
     ...readAlerting(given, reader),
@@ -248,6 +252,7 @@ function readMail(given: Static<typeof mail>, reader: ChannelReader): MailChanne
     tls: readTls(given, reader),
     ...(ca && { ca: reader.readFile("ca", ca) }),
     ...(user && password && { login: { user, password } }),
+    ...(helo && { helo }),
     from,
     ...readRecipients(to, reader),
   };

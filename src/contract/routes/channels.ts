@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
 import type { Route } from "../rest/route.ts";
+import { Rfc3339 } from "./shared.ts";
 
 /** Mirrors `ChannelView` in core. */
 const Channel = Type.Object(
@@ -29,6 +30,11 @@ const Channel = Type.Object(
     error: Type.Union([Type.String(), Type.Null()], {
       description: "Why they have not, or else why the latest message did not reach everybody.",
     }),
+    pausedUntil: Type.Optional(
+      Type.With(Rfc3339, {
+        description: "Set while those messages wait because the receiver has failed.",
+      }),
+    ),
   },
   { title: "Channel" },
 );

@@ -96,6 +96,9 @@ const Notification = Type.Object({
   at: maybeTime,
   node: maybeText("The node that sent it, or last tried to."),
   error: maybeText("Why it has not been delivered."),
+  pausedUntil: Type.Optional(
+    Type.With(Rfc3339, { description: "Set while it waits because its channel is paused." }),
+  ),
   summary: maybeText("The id of the summary that was sent in its place."),
 });
 

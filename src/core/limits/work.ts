@@ -32,8 +32,16 @@ export const workLimits = {
   heartbeatAgeMsMax: 300_000,
   /** The longest pause between tries, so that a receiver that is back is found soon. */
   messageRetryMsMax: 300_000,
-  /** An older message is given up at its next failure, so that its task can be deleted. */
-  messageAgeMsMax: 86_400_000,
+  /** The longest pause after refusals, so that a receiver that was repaired is found. */
+  channelPauseMsMax: 3_600_000,
+  /** It outlasts a long weekend. An older message is given up, so that its task can be deleted. */
+  messageAgeMsMax: 7 * 86_400_000,
+  /** An older failure of a retried group is not reported, unless it has a receipt already. */
+  retryFailureAgeMsMax: 86_400_000,
+  /** The body of an error response. A longer one is a web page, and has no short reason. */
+  refusalCharactersMax: 16_384,
+  /** The receiver's own reason. With the status, it must fit a delivery error. */
+  receiverReasonCharactersMax: 140,
   /** A channel gets this many messages at once, and then one per interval. More are summarised. */
   messageBurstMax: 10,
   messageIntervalMs: 10_000,

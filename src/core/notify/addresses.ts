@@ -1,4 +1,5 @@
-// `{owner}` in the addresses of a mail channel. @see docs/notifications.md#mail-each-person
+// The names in a mail channel, and `{owner}` in its addresses.
+// @see docs/notifications.md#mail-each-person
 
 import type { ChannelConfig } from "./channel.ts";
 
@@ -7,6 +8,24 @@ export const ownerPlaceholder = "{owner}";
 /** Narrower than RFC 5321: servers route by `%` and `!`, and give the mail of `a+b` to `a`. */
 const localPart = /^\w[\w'-]*(?:\.[\w'-]+)*$/;
 const domainName = /^[a-z\d-]+(?:\.[a-z\d-]+)*$/i;
+
+/**
+ * The name with which a machine greets a mail server. Servers refuse names without a domain, and
+ * those of the loopback address.
+ */
+export function greetingName(hostName: string, senderDomain: string): string {
+  const host = hostName.toLowerCase().replace(/\.local(?:domain)?$/, "");
+  const isUsable = domainName.test(host) && host !== "localhost";
+  if (isUsable && host.includes(".")) return host;
+  if (!domainName.test(senderDomain)) return isUsable ? host : "localhost";
+  const isComplete = !isUsable || `${senderDomain}.`.startsWith(`${host}.`);
+  return isComplete ? senderDomain : `${host}.${senderDomain}`;
+}
+
+/** A host name, or an address in brackets (RFC 5321, 4.1.3). */
+export function isGreetingName(name: string): boolean {
+  return domainName.test(name) || /^\[(?:[\d.]+|IPv6:[\da-f:.]+)\]$/i.test(name);
+}
 
 /** The placeholder alone, or once before the `@`. */
 export function isOwnerTemplate(address: string): boolean {

@@ -60,6 +60,8 @@ export interface MailChannel extends Alerting {
   /** The only CA certificates to trust, in PEM. */
   readonly ca?: string;
   readonly login?: { readonly user: string; readonly password: string };
+  /** The name with which the node greets the server, if it is not the default. */
+  readonly helo?: string;
   readonly from: string;
   /** The fixed addresses. Empty only with `toOwner`. */
   readonly to: readonly string[];

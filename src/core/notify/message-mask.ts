@@ -1,10 +1,11 @@
 // What a message must not quote: the arguments of a command, and hidden values. It does not guess
 // which argument is a password. @see docs/notifications-reference.md#what-a-message-leaves-out
 
+import { limits } from "../limits.ts";
 import { formsToMask, maskText } from "../log/masker.ts";
 import type { Call } from "../task-type/command-words.ts";
 import { hiddenValues, masked, maskValue } from "../task-type/mask.ts";
-import { plainLog } from "./message.ts";
+import { oneLine, plainLog } from "./message.ts";
 
 type Environment = Readonly<Record<string, string>>;
 
@@ -88,6 +89,15 @@ export function createMessageMask({ calls, variables, sealed, secrets }: Sensiti
         .join("\n");
     },
   };
+}
+
+/** A receiver's text as one short line, without the channel's secrets and invisible characters. */
+export function receiverReason(given: string, secrets: readonly string[]): string {
+  const long = secrets.filter(isLong).flatMap(formsToMask);
+  const maskShort = createWordMask(secrets.filter(isShort));
+  // A value may contain control characters, or they may split it.
+  const visible = plainLog(maskText(given, long).replaceAll("\r", "\n")).replaceAll(/\p{Cf}/gu, "");
+  return oneLine(maskShort(maskText(visible, long)), limits.receiverReasonCharactersMax);
 }
 
 /** Masks each word, unless it is a part of a longer run of letters, or of digits. */

@@ -174,7 +174,7 @@ function retryNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[]
   if (!notify?.on.includes("failure") || !isGroup(spec) || endedElsewhere(record)) return [];
   const failedAt = eventTimes(record, notify, facts).failure ?? 0;
   // An upgrade must not report the retries of long ago.
-  const isRecent = facts.now - failedAt < limits.messageAgeMsMax;
+  const isRecent = facts.now - failedAt < limits.retryFailureAgeMsMax;
   return recipientsOf(record, notify.to).flatMap((recipient): Notice[] => {
     const notice = { event: "failure", recipient, receiptName: "retry-failure" } as const;
     const receipt = receiptOf(record, notice.receiptName, recipient);

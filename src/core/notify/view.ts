@@ -1,5 +1,5 @@
 import type { Hash } from "../ids.ts";
-import { deliveryState } from "../record/receipt.ts";
+import { deliveryState, type Receipt } from "../record/receipt.ts";
 import type { TaskRecord } from "../record/record.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import type { NotificationView } from "../task/task-view.ts";
@@ -20,6 +20,14 @@ export interface ChannelView {
   readonly pending: number;
   /** Why one of them has not, or else why the latest message did not reach everybody. */
   readonly error: string | null;
+  /** Set while its pending messages wait because the receiver has failed. */
+  readonly pausedUntil?: string;
+}
+
+/** The wait for a failing receiver. `until` is in Unix milliseconds, and `error` is public. */
+export interface ShownPause {
+  readonly until: number;
+  readonly error: string;
 }
 
 /** A test message that was delivered. */
@@ -39,15 +47,22 @@ export function describeOnlyOwners(channel: string): string {
   return `the channel ${channel} writes only to people with an account`;
 }
 
+/** A message that was never tried has only the reason of its pause. */
+function errorOf(receipt: Receipt | undefined, pause: ShownPause | undefined): string | null {
+  return receipt?.withheld ?? receipt?.error ?? pause?.error ?? null;
+}
+
 export function toNotificationView(
   hash: Hash,
   record: TaskRecord,
   notice: Notice,
   hasSender: (recipient: string) => boolean,
+  pauseOf: (channel: string, account: string | undefined) => ShownPause | undefined,
 ): NotificationView {
   const { event, recipient, receipt } = notice;
   const account = addressee(record, recipient);
   const isStuck = isOwed(notice) && !hasSender(recipient);
+  const pause = isOwed(notice) && !isStuck ? pauseOf(channelOf(recipient), account) : undefined;
   return {
     id: noticeId(hash, record, notice),
     event,
@@ -56,7 +71,8 @@ export function toNotificationView(
     state: receipt?.withheld === undefined ? deliveryState(receipt) : "withheld",
     at: receipt === undefined ? null : rfc3339(receipt.at),
     node: receipt?.node ?? null,
-    error: isStuck ? describeNoChannel(recipient) : (receipt?.withheld ?? receipt?.error ?? null),
+    error: isStuck ? describeNoChannel(recipient) : errorOf(receipt, pause),
+    ...(pause && { pausedUntil: rfc3339(pause.until) }),
     summary: receipt?.summary ?? null,
   };
 }

@@ -28,6 +28,9 @@ export interface Receipt {
   readonly withheld?: string;
   /** The receiver has asked for no further try before this time. */
   readonly retryAt?: number;
+  /** This failure has paused the channel on `node`, or only this recipient, until that time. */
+  readonly pausedUntil?: number;
+  readonly pausesOnlyRecipient?: boolean;
   /** Hashes of the recipients of a mail who have it already. */
   readonly reached?: string;
   /** For a failure: its number in a row of failures, and when the channel last heard of those. */
@@ -54,9 +57,9 @@ export function receiptOf(record: TaskRecord, event: string, channel: string): R
   if (typeof value !== "object" || value === null) return undefined;
   const { about, advance, at, since, node, ...rest }: Partial<Record<string, unknown>> = value;
   const { error = "", summary = "", withheld = "", reached = "" } = rest;
-  const { retryAt = 0, failures = 0, toldAt = 0 } = rest;
+  const { retryAt = 0, pausedUntil = 0, failures = 0, toldAt = 0 } = rest;
   const isValid =
-    [about, advance, at, since, retryAt, failures, toldAt].every(isTimeOrCount) &&
+    [about, advance, at, since, retryAt, pausedUntil, failures, toldAt].every(isTimeOrCount) &&
     [node, error, summary, withheld, reached].every((text) => typeof text === "string");
   return isValid ? (value as Receipt) : undefined;
 }

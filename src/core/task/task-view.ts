@@ -51,6 +51,8 @@ export interface NotificationView {
   readonly at: string | null;
   readonly node: string | null;
   readonly error: string | null;
+  /** Set while it waits because its channel is paused. */
+  readonly pausedUntil?: string;
   /** The id of the summary that was sent in its place. */
   readonly summary: string | null;
 }

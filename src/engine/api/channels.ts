@@ -4,6 +4,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { ownerRecipient, publicError } from "../../core/notify/recipients.ts";
 import { type ChannelTest, type ChannelView, describeNoChannel } from "../../core/notify/view.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
 import type { ChannelControl } from "../../ports/control/channels.ts";
 import { callNode } from "../membership/call-node.ts";
 import {
@@ -56,10 +57,12 @@ function listChannels(deps: ChannelApiDeps): readonly ChannelView[] {
     const nodes = channelNodes(deps, name).map(members.nameOf);
     const owed = pending.get(name) ?? [];
     const forOwners = ownerNodes(deps, name).map(members.nameOf);
+    const isWaiting = nodes.length > 0 && owed.length > 0;
+    const pause = isWaiting ? deps.noticeIndex.pauseOf(name, undefined, members.time()) : undefined;
     const error =
       nodes.length === 0
         ? describeNoChannel(name) + describeUsers(users.get(name))
-        : (latestError(deps, name, owed) ?? null);
+        : (pause?.error ?? latestError(deps, name, owed) ?? null);
     return {
       name,
       kind: kinds.get(name) ?? "",
@@ -67,6 +70,7 @@ function listChannels(deps: ChannelApiDeps): readonly ChannelView[] {
       ...(forOwners.length > 0 && { ownerNodes: forOwners }),
       pending: owed.length,
       error,
+      ...(pause && { pausedUntil: rfc3339(pause.until) }),
       ...(defaults.includes(name) && { isDefault: true }),
     };
   });

@@ -1,14 +1,10 @@
-import { backoffMs } from "../../core/backoff.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { ownerRecipient } from "../../core/notify/recipients.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { isQueueChannel } from "../../core/plugin/queue.ts";
-import type { Receipt } from "../../core/record/receipt.ts";
 import { typeKeyOf } from "../../core/spec/submitted-file.ts";
-import { Refusal } from "../../ports/courier.ts";
-import { errorMessage } from "../base/session.ts";
 import {
   channelNodes,
   type ChannelNodesDeps,
@@ -17,9 +13,10 @@ import {
 } from "../membership/channel-nodes.ts";
 import type { ExpiryTime } from "../membership/cluster-time.ts";
 import { compose, type Owed } from "./compose.ts";
+import type { Destination, FailedTry } from "./pauses.ts";
 import { publishOutcomes } from "./publish.ts";
-import { type ReceiptDeps, storeReceipts } from "./receipts.ts";
-import { type Destination, recipientHash, type SendDeps, sendMessage } from "./send.ts";
+import { type ReceiptDeps, type ReceiptDetails, storeReceipts } from "./receipts.ts";
+import { recipientHash, type SendDeps, sendMessage } from "./send.ts";
 import { judgedAfter, needsVerdict, type VerdictDeps, verdictOn } from "./verdicts.ts";
 
 export type ChannelQueueDeps = ChannelNodesDeps &
@@ -45,8 +42,8 @@ export interface ChannelQueue {
 interface Entry {
   owed: Owed;
   readonly seenAt: number;
-  tries: number;
-  nextAt: number;
+  /** When this node last failed to send it. */
+  failedAt?: number;
 }
 
 interface State extends Destination {
@@ -66,7 +63,6 @@ interface State extends Destination {
 const turnMs = 30_000;
 /** Outcomes in one call to a queue plug-in. */
 const outcomesMax = 200;
-const retryMs = { first: 1_000, max: limits.messageRetryMsMax };
 /** A node that has just started may not have heard of the nodes that have the channel. */
 const unknownMsMin = 60_000;
 /** A job's failure or output is news if the channel has heard of none for this long. */
@@ -98,7 +94,7 @@ export function createChannelQueue(
         const known = before.find((entry) => entry.owed.id === owed.id);
         if (known !== undefined)
           return Object.assign(known, { owed: { ...owed, verdict: known.owed.verdict } });
-        return { owed, seenAt: clock.monotonic(), tries: 0, nextAt: 0 };
+        return { owed, seenAt: clock.monotonic() };
       });
       if (after.length === 0) entries.delete(record);
       else entries.set(record, after);
@@ -115,7 +111,8 @@ async function work(state: State): Promise<boolean> {
   const nodes = senders(deps, state.recipient);
   if (nodes.length === 0) await giveUpUnknown(state);
   const turn = turnAmong(state, nodes);
-  const due = turn < 0 ? [] : dueEntries(state, turn);
+  const { due = [], held = [] } = turn < 0 ? {} : sortEntries(state, turn);
+  if (held.length > 0) await keepHeld(state, held);
   const unjudged = due.filter(({ owed }) => needsVerdict(deps, owed));
   const chosen = unjudged.length > 0 ? unjudged.slice(0, outcomesMax) : choose(state, due);
   if (chosen.length === 0) return false;
@@ -135,22 +132,64 @@ function turnAmong({ deps, name, account }: State, nodes: readonly NodeId[]): nu
   return (account === undefined ? channelNodes(deps, name) : nodes).indexOf(nodeId);
 }
 
-/** In the order in which they are sent. */
-function dueEntries({ deps, entries }: State, turn: number): readonly Entry[] {
-  const [now, time] = [deps.ports.clock.monotonic(), deps.members.time()];
+/**
+ * The messages that are this node's to send: those that are due, in order, and those that a pause
+ * holds. The one that failed longest ago goes first, so that they take turns as the probe.
+ */
+function sortEntries(state: State, turn: number) {
+  const { deps, entries } = state;
+  const now = deps.ports.clock.monotonic();
   const all = [...entries.values()].flat();
-  const isPaused = all.some(({ owed }) => {
-    const leftMs = (owed.notice.receipt?.retryAt ?? 0) - time;
-    return leftMs > 0 && leftMs <= limits.retryAfterMsMax;
-  });
+  const mustWait = hasAskedToWait(state, all);
+  const holdsNew = mustWait || deps.channelPauses.holds(state, false);
+  const holdsRepeats = mustWait || deps.channelPauses.holds(state, true);
+  const isHeld = (entry: Entry): boolean => (hasFailed(entry) ? holdsRepeats : holdsNew);
   const isBehind = (owed: Owed): boolean => {
     const previous = judgedAfter(deps, owed);
     return previous !== undefined && entries.has(previous);
   };
-  return (isPaused ? [] : all)
-    .filter(({ seenAt, nextAt }) => Math.max(seenAt + turn * turnMs, nextAt) <= now)
+  const own = all.filter(({ seenAt }) => seenAt + turn * turnMs <= now);
+  const due = own
+    .filter((entry) => !isHeld(entry))
     .filter(({ owed }) => owed.verdict !== undefined || !isBehind(owed))
-    .toSorted((a, b) => a.tries - b.tries || a.owed.notice.since - b.owed.notice.since);
+    .toSorted(
+      (a, b) => (a.failedAt ?? 0) - (b.failedAt ?? 0) || a.owed.notice.since - b.owed.notice.since,
+    );
+  return { due, held: own.filter(isHeld) };
+}
+
+function hasFailed({ failedAt }: Entry): boolean {
+  return failedAt !== undefined;
+}
+
+/** The receiver's own wait binds all nodes, and outlasts a restart. */
+function hasAskedToWait({ deps, name }: State, all: readonly Entry[]): boolean {
+  const time = deps.members.time();
+  const resumedAt = deps.channelPauses.resumedAt(name);
+  return all.some(({ owed }) => {
+    const { at = 0, retryAt = 0 } = owed.notice.receipt ?? {};
+    return at > resumedAt && retryAt > time && retryAt - time <= limits.retryAfterMsMax;
+  });
+}
+
+/** A held message is not tried, but must neither vanish nor stay for ever. */
+async function keepHeld(state: State, held: readonly Entry[]): Promise<void> {
+  const owed = held.map((entry) => entry.owed);
+  await storeReceipts(state.deps, owed.filter(isFleeting), "pending");
+  const expired = Map.groupBy(
+    owed.filter(isTooOld(state)),
+    ({ notice }) => notice.receipt?.error ?? "the channel was paused until the message expired",
+  );
+  for (const [error, batch] of expired) await giveUp(state, batch, error);
+}
+
+/**
+ * Whether only a receipt can keep the message. An open task's record does not show later that it
+ * was overdue or on a lost node, and a retried group's failure is owed only while it is recent.
+ */
+function isFleeting({ record, notice }: Owed): boolean {
+  if (notice.receipt || notice.missed) return false;
+  return record.decided.value.phase !== "CLOSED" || notice.receiptName === "retry-failure";
 }
 
 async function judge({ deps }: State, batch: readonly Entry[]): Promise<boolean> {
@@ -177,7 +216,9 @@ function choose(state: State, due: readonly Entry[]): readonly Entry[] {
   const jobs = new Set(news.map(({ owed }) => jobOf(owed))).size;
   // If more jobs fail at once, they have one cause.
   if (jobs > 0 && jobs <= limits.newsBurstMax - spent(state.newsFullAt)) return news.slice(0, 1);
-  return tokens > 0 ? due.slice(0, limits.summaryMessagesMax) : [];
+  // A summary would fail again and again if the receiver has refused one message in it.
+  const size = deps.channelPauses.isRefusing(state) ? 1 : limits.summaryMessagesMax;
+  return tokens > 0 ? due.slice(0, size) : [];
 }
 
 /** Undefined for an event that a summary reports well enough. */
@@ -217,32 +258,25 @@ async function deliver(state: State, batch: readonly Entry[]): Promise<boolean> 
   const { deps, name } = state;
   const { metrics } = deps.ports;
   const owed = batch.map((entry) => entry.owed);
-  // An open task's record does not show later that it was overdue or on a lost node.
-  const fleeting = owed.filter(
-    ({ record, notice }) =>
-      !notice.receipt && !notice.missed && record.decided.value.phase !== "CLOSED",
-  );
-  await storeReceipts(deps, fleeting, "pending");
+  await storeReceipts(deps, owed.filter(isFleeting), "pending");
   const message = await compose(deps, owed);
   // Each message of a summary may have reached other recipients before.
   const reached = owed
     .map(({ notice }) => notice.receipt?.reached?.split(" ") ?? [])
     .reduce((all, own) => all.filter((one) => own.includes(one)));
-  let refusal: { readonly error: string } | undefined;
-  try {
-    await sendMessage(deps, state, message, reached);
-  } catch (error) {
-    const { isFinal, retryAfterMs, accepted = [] } = error instanceof Refusal ? error.terms : {};
+  const result = await deps.channelPauses.attempt(state, batch.every(hasFailed), () =>
+    sendMessage(deps, state, message, reached),
+  );
+  if (result.kind === "paused") return false;
+  if (result.kind === "failed") {
+    const { isFinal, accepted = [] } = result.terms;
     reached.push(...accepted.map((address) => recipientHash(deps, address)));
-    refusal = { error: errorMessage(error) };
     if (!isFinal) {
-      await noteFailure(state, batch, refusal.error, {
-        ...(retryAfterMs && { retryAt: Math.round(deps.members.time()) + retryAfterMs }),
-        ...(reached.length > 0 && { reached: reached.join(" ") }),
-      });
+      await noteFailure(state, batch, result, reached);
       return false;
     }
   }
+  const refusal = result.kind === "failed" && { error: result.error };
   noteSent(state, owed);
   if (refusal && reached.length === 0) await giveUp(state, owed, refusal.error);
   else {
@@ -257,12 +291,11 @@ async function deliver(state: State, batch: readonly Entry[]): Promise<boolean> 
 async function publish(state: State, batch: readonly Entry[]): Promise<boolean> {
   const { deps, name } = state;
   const owed = batch.map((entry) => entry.owed);
-  try {
-    await publishOutcomes(deps, name, owed);
-  } catch (error) {
-    await noteFailure(state, batch, errorMessage(error));
-    return false;
-  }
+  const result = await deps.channelPauses.attempt(state, batch.every(hasFailed), () =>
+    publishOutcomes(deps, name, owed),
+  );
+  if (result.kind === "failed") await noteFailure(state, batch, result);
+  if (result.kind !== "sent") return false;
   deps.ports.metrics.count("notifications_total", [name, "delivered"], batch.length);
   await storeReceipts(deps, owed, "delivered");
   return true;
@@ -271,23 +304,36 @@ async function publish(state: State, batch: readonly Entry[]): Promise<boolean> 
 async function noteFailure(
   state: State,
   batch: readonly Entry[],
-  error: string,
-  details: Pick<Receipt, "retryAt" | "reached"> = {},
+  { error, terms: { retryAfterMs, isAboutMail }, pauseMs }: FailedTry,
+  reached: readonly string[] = [],
 ): Promise<void> {
   const { deps, name } = state;
   const { clock, log, metrics } = deps.ports;
-  // The members of a summary get the same times, so that they are retried together.
-  const tries = batch.reduce((most, entry) => Math.max(most, entry.tries), 0) + 1;
-  const nextAt = clock.monotonic() + backoffMs(retryMs, tries - 1);
-  for (const entry of batch) Object.assign(entry, { tries, nextAt });
-  metrics.count("notifications_total", [name, "error"], batch.length);
-  if (tries === 1)
+  if (!batch.some(hasFailed))
     log.warn("failed to send a message; will retry", { channel: name, reason: error });
+  // The members of a summary get the same time, so that they are retried together.
+  const failedAt = clock.monotonic();
+  for (const entry of batch) entry.failedAt = failedAt;
+  metrics.count("notifications_total", [name, "error"], batch.length);
   const owed = batch.map((entry) => entry.owed);
+  const isExpired = isTooOld(state);
+  await giveUp(state, owed.filter(isExpired), error);
+  const kept = owed.filter((one) => !isExpired(one));
+  const time = deps.members.time();
+  const details: ReceiptDetails = {
+    error,
+    ...(retryAfterMs && { retryAt: Math.round(time + retryAfterMs) }),
+    ...(reached.length > 0 && { reached: reached.join(" ") }),
+  };
   const isNew = ({ notice }: Owed): boolean =>
-    tries === 1 || notice.receipt?.error !== error || Object.keys(details).length > 0;
-  await giveUp(state, owed.filter(isTooOld(state)), error);
-  await storeReceipts(deps, owed.filter(isNew), "pending", { error, ...details });
+    notice.receipt?.error !== error || Object.keys(details).length > 1;
+  await storeReceipts(deps, kept.slice(1).filter(isNew), "pending", details);
+  // One receipt is enough to tell all nodes of the pause.
+  await storeReceipts(deps, kept.slice(0, 1), "pending", {
+    ...details,
+    pausedUntil: Math.round(time + pauseMs),
+    ...(isAboutMail && { pausesOnlyRecipient: true }),
+  });
 }
 
 function giveUpUnknown(state: State): Promise<void> {

@@ -4,7 +4,6 @@ import { hexOf, type NodeId } from "../../core/ids.ts";
 import { diskFacts } from "../../core/membership/health.ts";
 import { diskMessage } from "../../core/notify/message.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
-import { errorMessage } from "../base/session.ts";
 import { type ChannelNodesDeps, defaultChannels, senders } from "../membership/channel-nodes.ts";
 import { memberHas } from "../membership/feature-gate.ts";
 import { type SendDeps, sendMessage } from "./send.ts";
@@ -72,13 +71,15 @@ async function send(deps: DiskAlertsDeps, alert: Alert, problem: DiskProblem): P
   const { clock, log } = deps.ports;
   const { id, node, channel } = alert;
   const message = diskMessage(id, clock.now(), deps.members.nameOf(node), problem);
-  try {
-    await sendMessage(deps, { name: channel, account: undefined }, message);
-    alert.dueAt = Infinity;
-  } catch (error) {
-    log.warn("failed to send an alert about a disk", { channel, reason: errorMessage(error) });
-    alert.dueAt = clock.monotonic() + retryMs;
-  }
+  const destination = { name: channel, account: undefined };
+  // As a repeat, it holds back no new message. It has no receipt that could tell their owners why.
+  const result = await deps.channelPauses.attempt(destination, true, () =>
+    sendMessage(deps, destination, message),
+  );
+  if (result.kind === "sent") alert.dueAt = Infinity;
+  if (result.kind !== "failed") return;
+  log.warn("failed to send an alert about a disk", { channel, reason: result.error });
+  alert.dueAt = clock.monotonic() + retryMs;
 }
 
 function problemOf({ members, options, ports }: DiskAlertsDeps, node: NodeId) {

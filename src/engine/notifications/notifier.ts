@@ -15,7 +15,7 @@ import { readRecords } from "../replica/read-records.ts";
 import type { Merger } from "../replication/merge-records.ts";
 import { type ChannelQueue, type ChannelQueueDeps, createChannelQueue } from "./channel-queue.ts";
 import type { Owed } from "./compose.ts";
-import type { Destination } from "./send.ts";
+import { type Destination, destinationKey } from "./pauses.ts";
 import { subscribeOwner } from "./subscribe.ts";
 
 type NotifierDeps = ChannelQueueDeps & { readonly merger: Merger };
@@ -30,7 +30,7 @@ interface State {
   readonly deps: NotifierDeps;
   /** The records to check in the next round. */
   readonly changed: Set<TaskId>;
-  /** By `queueKey`. */
+  /** By `destinationKey`. */
   readonly queues: Map<string, ChannelQueue>;
   /** Each queue sends on its own, so that a slow one does not delay the others. */
   readonly sends: WorkQueue<string>;
@@ -180,21 +180,17 @@ function destinationOf({ record, notice: { recipient } }: Owed): Destination {
   return { name: channelOf(recipient), account: addressee(record, recipient) };
 }
 
-function queueKey({ name, account }: Destination): string {
-  return account === undefined ? name : `${name} for ${account}`;
-}
-
 function checkRecord(state: State, id: TaskId, record: TaskRecord | undefined): void {
   const { deps, queues, changed, deadlines } = state;
   const owed = record === undefined ? [] : owedBy(deps, record);
   for (const destination of owed.map(destinationOf)) {
-    if (queues.has(queueKey(destination))) continue;
+    if (queues.has(destinationKey(destination))) continue;
     queues.set(
-      queueKey(destination),
+      destinationKey(destination),
       createChannelQueue(deps, destination, (ids) => refresh(state, destination.name, ids)),
     );
   }
-  const byQueue = Map.groupBy(owed, (one) => queueKey(destinationOf(one)));
+  const byQueue = Map.groupBy(owed, (one) => destinationKey(destinationOf(one)));
   for (const [key, queue] of queues) queue.set(id, byQueue.get(key) ?? []);
   deadlines.forget(id);
   if (record !== undefined && isWatched(record)) watch(state, record);

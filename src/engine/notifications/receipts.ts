@@ -25,6 +25,11 @@ export interface ReceiptDeps {
   readonly collector: Collector;
 }
 
+export type ReceiptDetails = Pick<
+  Receipt,
+  "error" | "summary" | "retryAt" | "pausedUntil" | "pausesOnlyRecipient" | "reached"
+>;
+
 /** Records per synced batch. */
 const writesMax = 200;
 
@@ -33,7 +38,7 @@ export async function storeReceipts(
   deps: ReceiptDeps,
   batch: readonly Owed[],
   state: DeliveryState,
-  { error, ...details }: Pick<Receipt, "error" | "summary" | "retryAt" | "reached"> = {},
+  { error, ...details }: ReceiptDetails = {},
 ): Promise<void> {
   const now = Math.round(deps.members.time());
   await mapConcurrent(batch, writesMax, async ({ record: { id }, notice, verdict }) => {

@@ -9,18 +9,14 @@ import { Refusal } from "../../ports/courier.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertReady, errorMessage, type Session } from "../base/session.ts";
 import type { Submitter } from "../submission/submit.ts";
+import type { ChannelPauses, Destination } from "./pauses.ts";
 
 export interface SendDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
   readonly submitter: Submitter;
-}
-
-/** A person, or without `account` the channel's fixed addresses. */
-export interface Destination {
-  readonly name: string;
-  readonly account: string | undefined;
+  readonly channelPauses: ChannelPauses;
 }
 
 /** Stands for an address in a receipt, which all nodes can read. */
@@ -47,7 +43,16 @@ export async function sendMessage(
   if (channel.kind === "queue") throw new Error("a queue takes only the outcomes of its tasks");
   if (channel.kind !== "mail") return deps.ports.courier.send(channel, message);
   const to = channel.to.filter((address) => !reached.includes(recipientHash(deps, address)));
-  if (to.length > 0) await deps.ports.courier.send({ ...channel, to }, message);
+  if (to.length === 0) return;
+  await deps.ports.courier.send({ ...channel, to }, message).catch((error: unknown) => {
+    throw to.length < channel.to.length ? asFinalIfLasting(error) : error;
+  });
+}
+
+/** Others have got the mail, so the server's refusal of the rest is no fault of the channel. */
+function asFinalIfLasting(error: unknown): unknown {
+  if (!(error instanceof Refusal && error.terms.isLasting && error.terms.isAboutMail)) return error;
+  return new Refusal(error.message, { ...error.terms, isFinal: true });
 }
 
 function addressedTo(account: string, channel: ChannelConfig): MailChannel {
@@ -58,7 +63,10 @@ function addressedTo(account: string, channel: ChannelConfig): MailChannel {
   return { ...channel, to: [address] };
 }
 
-/** Sends to the fixed addresses, and then to `account`. @throws DELIVERY_FAILED */
+/**
+ * Sends to the fixed addresses, and then to `account`, even if the channel is paused. A success
+ * ends the pause. @throws DELIVERY_FAILED
+ */
 export async function sendTest(
   deps: SendDeps,
   channel: string,
@@ -78,6 +86,7 @@ export async function sendTest(
     await sendMessage(deps, { name: channel, account: undefined }, test);
     if (account !== undefined)
       await sendMessage(deps, { name: channel, account }, { ...test, owner: account, account });
+    deps.channelPauses.resume(channel);
     return { id, channel, node };
   } catch (error) {
     const reason = errorMessage(error).replace(/\.$/, "");

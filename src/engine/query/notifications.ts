@@ -16,7 +16,7 @@ import type { Replica } from "../replica/replica.ts";
 
 export interface NoticesDeps extends ChannelNodesDeps {
   readonly replica: Pick<Replica, "rows">;
-  readonly noticeIndex: Pick<NoticeIndex, "failureBefore" | "watchOf">;
+  readonly noticeIndex: Pick<NoticeIndex, "failureBefore" | "watchOf" | "pauseOf">;
 }
 
 /** The messages of a task or a schedule, as far as this node can tell. */
@@ -55,6 +55,7 @@ export function showNotifications(
         record,
         notice,
         (recipient) => senders(deps, recipient).length > 0,
+        (channel, account) => deps.noticeIndex.pauseOf(channel, account, deps.members.time()),
       ),
     );
 }

@@ -9,6 +9,7 @@ import {
   noticesOf,
 } from "../../core/notify/notices.ts";
 import { publicError } from "../../core/notify/recipients.ts";
+import type { ShownPause } from "../../core/notify/view.ts";
 import { endedElsewhere } from "../../core/record/imported.ts";
 import { receiptsIn, recoveredBy } from "../../core/record/receipt.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -19,6 +20,7 @@ import { typeKeyOf } from "../../core/spec/submitted-file.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { NamedIndex } from "./named-index.ts";
+import { createPauseIndex, type PauseIndex } from "./pause-index.ts";
 
 /**
  * The records that may owe a message, and the outcomes of the tasks that have `notify`. It is built
@@ -40,6 +42,8 @@ export interface NoticeIndex {
   previousFailure(id: TaskId): TaskId | undefined;
   /** Why the recipient's latest message did not reach everybody, if it did not. */
   lastError(recipient: string): string | undefined;
+  /** The pause of a person's messages, or without `account` of those to the fixed addresses. */
+  pauseOf(channel: string, account: string | undefined, now: number): ShownPause | undefined;
   /** Whether deleting the task now could lose a message. */
   isNeeded(id: TaskId): boolean;
   /** What this node has seen of a schedule's trouble. Records do not have it. */
@@ -69,6 +73,7 @@ interface State {
   readonly watches: Map<TaskId, Watch>;
   /** The newest finished delivery, by recipient. */
   readonly deliveries: Map<string, { readonly at: number; readonly error: string | undefined }>;
+  readonly pauses: PauseIndex;
   readonly now: () => number;
   readonly listeners: ((id: TaskId) => void)[];
 }
@@ -80,10 +85,11 @@ export function createNoticeIndex(named: NamedIndex, now: () => number): NoticeI
     series: new Map(),
     watches: new Map(),
     deliveries: new Map(),
+    pauses: createPauseIndex(),
     now,
     listeners: [],
   };
-  const { unsettled, endings, series, watches, deliveries, listeners } = state;
+  const { unsettled, endings, series, watches, deliveries, pauses, listeners } = state;
   return {
     put: (record) => put(state, record),
     forget(id) {
@@ -100,6 +106,7 @@ export function createNoticeIndex(named: NamedIndex, now: () => number): NoticeI
       return before?.recoveredBy ? undefined : before?.id;
     },
     lastError: (recipient) => deliveries.get(recipient)?.error,
+    pauseOf: pauses.find,
     isNeeded(id) {
       const ending = endings.get(id);
       return (
@@ -114,7 +121,7 @@ export function createNoticeIndex(named: NamedIndex, now: () => number): NoticeI
       unsettle(state, id);
     },
     reset() {
-      for (const each of [unsettled, endings, series, watches, deliveries]) each.clear();
+      for (const each of [unsettled, endings, series, watches, deliveries, pauses]) each.clear();
     },
   };
 }
@@ -139,8 +146,9 @@ function put(state: State, record: TaskRecord): void {
   if (mayOwe || noticesOf(record, facts).some(isOwed)) unsettle(state, id);
 }
 
-function noteDeliveries({ deliveries }: State, record: TaskRecord): void {
+function noteDeliveries({ deliveries, pauses }: State, record: TaskRecord): void {
   for (const [recipient, receipt] of receiptsIn(record)) {
+    pauses.note(record, recipient, receipt);
     const isSent = !isOwed({ receipt }) && receipt.withheld === undefined;
     if (isSent && receipt.at > (deliveries.get(recipient)?.at ?? 0))
       deliveries.set(recipient, { at: receipt.at, error: publicError(record, recipient, receipt) });

@@ -175,15 +175,19 @@ export function ownerMailFindings(
 }
 
 /** Reports a channel that cannot deliver, since it cannot report that itself. */
-export function channelFindings({ name, nodes, pending, error }: ChannelView): readonly Finding[] {
+export function channelFindings(channel: ChannelView): readonly Finding[] {
+  const { name, nodes, pending, error, pausedUntil } = channel;
   if (error === null) return [];
   if (pending === 0 && nodes.length > 0) {
     const refused = `the last message to the channel ${name} did not reach everybody: ${error}`;
     return [findingOn("channel", name)("warning", "notify", refused)];
   }
   if (pending === 0) return [findingOn("channel", name)("bad", "notify", error)];
-  const text = `the channel ${name} has ${counted(pending, "undelivered message")}: ${error}`;
-  return [findingOn("channel", name)("bad", "notify", text)];
+  const waiting = `the channel ${name} has ${counted(pending, "undelivered message")}`;
+  if (pausedUntil === undefined)
+    return [findingOn("channel", name)("bad", "notify", `${waiting}: ${error}`)];
+  const text = `${waiting}, and is paused until ${pausedUntil}: ${error}`;
+  return [findingOn("channel", name)("bad", "notify", text, `blanket notify test ${name}`)];
 }
 
 export function hookFindings(hook: HookView, now: number): readonly Finding[] {

@@ -22,7 +22,7 @@ import { byCaller } from "../../ui/by-caller.ts";
 import { dataLinks } from "../../ui/data-links.tsx";
 import { Card, Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
-import { RelativeTime } from "../../ui/time.tsx";
+import { fullTime, RelativeTime } from "../../ui/time.tsx";
 import { TypeLink } from "../../ui/type-link.tsx";
 import { ScheduleActions } from "./actions.tsx";
 import { useScheduledType } from "./alert-fields.tsx";
@@ -81,9 +81,13 @@ function Problems({ schedule }: { readonly schedule: ScheduleView }) {
   const isUnwanted = state === "ACTIVE" || state === "HELD" || cause === "file-gone";
   const problems = [
     ...(reason !== null && isUnwanted ? [capitalized(reason)] : []),
-    ...notifications.flatMap(({ channel, error }) =>
-      error ? `A message about missed ticks did not reach ${channel}: ${error}` : [],
-    ),
+    ...notifications.flatMap(({ channel, error, pausedUntil }) => {
+      const pause =
+        pausedUntil && `, which is paused until ${fullTime.format(Date.parse(pausedUntil))}`;
+      return error
+        ? `A message about missed ticks did not reach ${channel}${pause ?? ""}: ${error}`
+        : [];
+    }),
   ];
   return (
     <>

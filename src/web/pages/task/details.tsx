@@ -177,7 +177,7 @@ function Notifications({ task: { notify, notifications } }: Props) {
         </p>
       )}
       <ul class="task-rows">
-        {notifications.map(({ id, event, channel, account, state, at, error }) => (
+        {notifications.map(({ id, event, channel, account, state, at, error, pausedUntil }) => (
           <li key={`${id} ${channel}`}>
             <Badge tone={deliveryTones[state]}>{state}</Badge>
             <span class="grow">
@@ -185,7 +185,11 @@ function Notifications({ task: { notify, notifications } }: Props) {
               {account && ` for ${account}`}
               {error !== null && <span class="muted">: {error}</span>}
             </span>
-            <span class="muted">{timeOf(at)}</span>
+            {pausedUntil === undefined ? (
+              <span class="muted">{timeOf(at)}</span>
+            ) : (
+              <span class="muted">paused, next try {timeOf(pausedUntil)}</span>
+            )}
           </li>
         ))}
       </ul>

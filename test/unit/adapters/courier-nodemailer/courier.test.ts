@@ -54,10 +54,10 @@ describe("a webhook", () => {
   );
 
   test.each([
-    [429, "120", { isFinal: false, retryAfterMs: 120_000 }],
+    [429, "120", { isLasting: false, retryAfterMs: 120_000 }],
     [503, "Thu, 01 Jan 2099 00:00:00 GMT", { retryAfterMs: 3_600_000 }],
     [503, "soon", { retryAfterMs: 0 }],
-    [410, "", { isFinal: true }],
+    [410, "", { isLasting: true }],
   ])("passes on what %i with Retry-After %j asks for", async (status, after, terms) => {
     const { channel } = await receiver((_path, response) =>
       response.writeHead(status, { "retry-after": after }).end(),
@@ -214,7 +214,7 @@ describe("mail", () => {
 
   test.each([
     [["Ops <ops@example.org>", "Gone <nobody@Bücher.example>"], 1, true],
-    [["nobody@example.org"], 0, true],
+    [["nobody@example.org"], 0, false],
     [["ops@example.org", "nobody@example.org", "full@example.org"], 1, false],
   ])(
     "to %j says who has accepted it, and whether the rest ever will",
@@ -227,6 +227,36 @@ describe("mail", () => {
       expect(mails).toHaveLength(count);
     },
   );
+
+  const refuse =
+    (responseCode: number) =>
+    (...args) =>
+      args.at(-1)(Object.assign(new Error("no"), { responseCode }));
+  const afterData = (code: number) => (stream, _session, done) =>
+    stream.resume().on("end", () => refuse(code)(done));
+
+  test.each([
+    ["535 for the login", { onAuth: refuse(535) }, { isLasting: true, isAboutMail: false }],
+    ["553 for the sender", { onMailFrom: refuse(553) }, { isLasting: true, isAboutMail: false }],
+    ["554 for all recipients", { onRcptTo: refuse(554) }, { isLasting: true, isAboutMail: true }],
+    ["554 for the content", { onData: afterData(554) }, { isLasting: true, isAboutMail: true }],
+    ["421 as a greeting", { onConnect: refuse(421) }, { isLasting: false, isAboutMail: false }],
+  ])("says what %s means", async (_name, options, terms) => {
+    const { channel } = await receiver(options);
+    await expect(courier.send(channel, message)).rejects.toMatchObject({ terms });
+  });
+
+  test("greets with a name that has a domain, or with its helo", async () => {
+    const names = [];
+    const onMailFrom = (_address, { hostNameAppearsAs }, done) => {
+      names.push(hostNameAppearsAs);
+      done();
+    };
+    const { channel } = await receiver({ onMailFrom });
+    await courier.send(channel, message);
+    await courier.send({ ...channel, helo: "out.example.org" }, message);
+    expect(names).toEqual([expect.stringMatching(/^[\w-]+\.[\w.-]+$/), "out.example.org"]);
+  });
 
   test("has more time for its confirmation than for the rest", async () => {
     const onData = (stream, _session, done) =>

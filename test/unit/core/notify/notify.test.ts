@@ -5,7 +5,7 @@ import { parseChannels } from "../../../../src/contract/config/channels.ts";
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
 import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
-import { ownerAddress } from "../../../../src/core/notify/addresses.ts";
+import { greetingName, ownerAddress } from "../../../../src/core/notify/addresses.ts";
 import { webhookFormats } from "../../../../src/core/notify/channel.ts";
 import { webhookBody } from "../../../../src/core/notify/chat.ts";
 import { headline, messageText, messageVariables } from "../../../../src/core/notify/formats.ts";
@@ -64,6 +64,14 @@ describe("a channel table", () => {
     to: "b@example.org",
   };
   const login = { user: "a", password: "S3CRET" };
+
+  test("takes only a name or an address as helo", () => {
+    for (const helo of ["out.example.org", "[192.0.2.1]"])
+      expect(read({ ...mail, helo })).toMatchObject({ helo });
+    expect(() => read({ ...mail, helo: "a\r\nQUIT" })).toThrow(
+      expect.objectContaining({ details: { key: "channels.ops.helo" } }),
+    );
+  });
 
   test("requires TLS if it has a password", () => {
     expect(read(mail)).toMatchObject({ port: 25, tls: "auto", to: ["b@example.org"] });
@@ -166,6 +174,27 @@ test("task text cannot leave its code block in chat, or mention anyone", async (
     }),
     seeded,
   );
+});
+
+test.for([
+  ["start\n10%\r20%\r30%\nTraceback\n", "start\n30%\nTraceback\n"],
+  ["\r10%\r20%\r\u001B[K", "20%"],
+  ["10%\r   \rdone\n", "done\n"],
+  ["one\r\ntwo\r\r\n\r\n", "one\ntwo\n\n"],
+])("a message keeps the last state of each line of %j", ([log, shown]) => {
+  expect(withLog({}, log).log).toBe(shown);
+});
+
+test.for([
+  ["rabbit", "lab.example", "rabbit.lab.example"],
+  ["rabbit.uni.example", "lab.example", "rabbit.uni.example"],
+  ["Rabbit.local", "lab.example", "rabbit.lab.example"],
+  ["rabbit", "rabbit.lab.example", "rabbit.lab.example"],
+  ["localhost.localdomain", "lab.example", "lab.example"],
+  ["my_pc", "lab.example", "lab.example"],
+  ["rabbit", "", "rabbit"],
+])("the host %s with a sender at %j greets as %s", ([host, domain, name]) => {
+  expect(greetingName(host, domain)).toBe(name);
 });
 
 test("the join of every version keeps a delivery over a later failure", () => {

@@ -107,7 +107,7 @@ test("a node that returns does not send what was delivered meanwhile", async () 
   expect(sent).toHaveLength(1);
 });
 
-test("a message outlasts its task's retention, and is given up after a day", async () => {
+test("a message outlasts its task's retention, and is given up after a week", async () => {
   const retention = { errorMs: hour };
   const { cluster, run, broken, messagesOf, restart, at } = await start(["rabbit"], {
     rabbit: { retention },

@@ -7,6 +7,7 @@
 import { expect, test } from "vitest";
 
 import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
+import { Refusal } from "../../../../src/ports/courier.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 import { notify } from "../../../support/notifying-cluster.ts";
 
@@ -19,8 +20,14 @@ const personal = { ...both, to: [] };
 async function start(ops, others = {}) {
   const sent = [];
   const full = new Set<string>();
+  const tried = [];
+  /** By address, or `*` for all. */
+  const refusals = new Map<string, Error>();
   async function send({ to }, message) {
-    if (full.has(to.join())) throw new Error("452 about canary");
+    tried.push(to.join());
+    const refusal = refusals.get("*") ?? refusals.get(to.join());
+    if (refusal) throw refusal;
+    if (full.has(to.join())) throw new Refusal("452 about canary", { isAboutMail: true });
     sent.push({ ...message, to: to.join() });
   }
   const channels = { ops };
@@ -36,6 +43,8 @@ async function start(ops, others = {}) {
     ...cluster,
     sent,
     full,
+    tried,
+    refusals,
     mailOf: (name: string) => sent.filter(({ to }) => to === `${name}@lab.test`),
     async fail(fields) {
       const task = await cluster.job("work", { notify, ...fields });
@@ -84,6 +93,47 @@ test("a full mailbox delays and repeats no other mail, and outlasts a restart", 
     { owner: "ada", reason: null },
     { owner: "ben", reason: null },
   ]);
+});
+
+test("a wrong password is tried once for all people, who cannot read each other's error", async () => {
+  const { job, pass, refusals, tried, sent, restart, find, at } = await start(personal);
+  refusals.set("*", new Refusal("535 canary", { isLasting: true }));
+  const tasks = [];
+  for (const name of ["ada", "ben", "pat"]) tasks.push(await job("work", { notify, ...as(name) }));
+  await pass(60_000);
+  expect(tried).toHaveLength(1);
+  const other = tasks.find(({ owner }) => !tried[0].startsWith(owner));
+  const shown = [await at((control) => control.channels()), (await find(other)).notifications];
+  const paused = { pausedUntil: expect.any(String), error: expect.not.stringContaining("canary") };
+  expect(shown).toMatchObject([[paused], [paused]]);
+  refusals.clear();
+  await restart();
+  expect(sent).toHaveLength(3);
+});
+
+test("a person's bad address pauses only their mail, which is kept", async () => {
+  const { fail, pass, refusals, tried, mailOf, find, at } = await start(personal);
+  refusals.set("ada@lab.test", new Refusal("550", { isLasting: true, isAboutMail: true }));
+  await fail(as("ada"));
+  const held = await fail(as("ada"));
+  expect((await find(held)).notifications).toMatchObject([{ pausedUntil: expect.any(String) }]);
+  expect((await at((control) => control.channels()))[0]).not.toHaveProperty("pausedUntil");
+  await fail(as("ben"));
+  expect(tried).toEqual(["ada@lab.test", "ben@lab.test"]);
+  refusals.clear();
+  await pass(300_000);
+  expect(mailOf("ada")).toHaveLength(2);
+});
+
+test("a person whose mail always times out does not keep the others from probing", async () => {
+  const { fail, pass, refusals, mailOf } = await start(personal);
+  refusals.set("*", new Error("down")).set("ada@lab.test", new Error("no response"));
+  await fail(as("ada"));
+  await fail(as("ben"));
+  await pass(5_000);
+  refusals.delete("*");
+  await pass(60_000);
+  expect(mailOf("ben")).toHaveLength(1);
 });
 
 test("one person's flood is summarised for them alone", async () => {

@@ -108,13 +108,27 @@ describe("a mail", () => {
     await cluster.pass(minute);
     expect(tries.map(({ channel }) => channel.to.length)).toEqual([2, 1, 1]);
   });
+
+  test("that a full mailbox lacks delays no later mail, and ends with a lasting refusal", async () => {
+    const { cluster, run, receiver, tries, messagesOf } = await withChannels(["rabbit"], channels);
+    receiver.refuse = ({ channel: { to } }) =>
+      new Refusal("452 full", { isAboutMail: true, accepted: to.slice(0, -1) });
+    const { id } = await run(1);
+    await cluster.pass(2 * minute);
+    await run(1);
+    await run(1);
+    expect(tries.filter(({ channel }) => channel.to.length === 2)).toHaveLength(3);
+    receiver.refuse = () => new Refusal("550 gone", { isAboutMail: true, isLasting: true });
+    await cluster.pass(10 * second);
+    expect(await messagesOf(id)).toMatchObject([{ state: "delivered", error: "550 gone" }]);
+  });
 });
 
-test("all nodes honour Retry-After, and 410 ends the retries", async () => {
+test("all nodes honour Retry-After, and a final refusal ends the retries", async () => {
   const { cluster, run, refusals, tries, messagesOf } = await startNotifying(trio);
   refusals.push(
     new Refusal("429", { retryAfterMs: 2 * minute }),
-    new Refusal("410", { isFinal: true }),
+    new Refusal("550", { isFinal: true }),
   );
   const { id } = await run(1);
   await cluster.pass(110 * second);
