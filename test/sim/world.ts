@@ -17,6 +17,7 @@ import { createSimPower } from "./host/sim-power.ts";
 import { createTransfers, type TransferWatch } from "./host/sim-transfers.ts";
 import { throughBytes } from "./host/through-bytes.ts";
 import { createJudge, type Judge } from "./judge/judge.ts";
+import { createReceiver, type Receiver } from "./judge/receiver-rule.ts";
 import { transferFault } from "./judge/transfer-rules.ts";
 import { createPacketWatch } from "./judge/wake-rule.ts";
 import { createSimNetwork, type SimNetwork } from "./network/sim-network.ts";
@@ -34,6 +35,7 @@ export interface World extends Cluster {
   readonly weather: Weather;
   readonly network: SimNetwork;
   readonly judge: Judge;
+  readonly receiver: Receiver;
   /** Whether users declare resources. */
   readonly hasSizes: boolean;
   /** Whether users edit running tasks. */
@@ -135,6 +137,7 @@ export function createWorld(
   const hasContest = additions.hasContest && size <= contestMachinesMax;
 
   const onPacket = createPacketWatch({ timeline, machines, judge, trace });
+  const receiver = createReceiver({ timeline, machines, judge });
   const isFounder = createFounding(machines);
   const names = Array.from({ length: size }, (_, index) => `n${index + 1}`);
   /** Who sets a machine up anew names all others: one of them may be new, too. */
@@ -161,6 +164,7 @@ export function createWorld(
           ? createTransfers(chance, transferWatchOf(judge, trace, name))
           : undefined,
         channels: channelsOf(plan),
+        courier: receiver.courierOf(name),
         power: createSimPower(name, (target) => onPacket(name, target)),
         chainEpochsMax: (plan ?? additions).chainEpochsMax,
       },
@@ -176,6 +180,7 @@ export function createWorld(
     addressOf,
     machines,
     judge,
+    receiver,
     history,
     hasSizes: seed % 3 === 2,
     hasAmendments: seed % 4 === 2,

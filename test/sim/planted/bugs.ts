@@ -1,6 +1,7 @@
 import type { Bugs } from "./bug.ts";
 import { chainBugs } from "./chain-bugs.ts";
 import { changeBugs } from "./change-bugs.ts";
+import { channelBugs } from "./channel-bugs.ts";
 import { checkpointBugs } from "./checkpoint-bugs.ts";
 import { cleanupBugs } from "./cleanup-bugs.ts";
 import { dataBugs } from "./data-bugs.ts";
@@ -39,6 +40,7 @@ export const bugs: Bugs = {
   ...isolationBugs,
   ...changeBugs,
   ...scheduleBugs,
+  ...channelBugs,
   ...homeBugs,
   ...groupBugs,
   ...poolBugs,

@@ -5,6 +5,7 @@ import { backlogStories } from "./backlog-stories.ts";
 import { backupStories } from "./backup-stories.ts";
 import { chainStories } from "./chain-stories.ts";
 import { changeStories } from "./change-stories.ts";
+import { channelStories } from "./channel-stories.ts";
 import { clockStories } from "./clock-stories.ts";
 import { dataStories } from "./data-stories.ts";
 import { diskStories } from "./disk-stories.ts";
@@ -39,6 +40,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...rotationStories,
   ...isolationStories,
   ...scheduleStories,
+  ...channelStories,
   ...homeStories,
   ...groupStories,
   ...poolStories,
