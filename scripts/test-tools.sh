@@ -1,7 +1,7 @@
 #!/bin/sh
 # Usage: test-tools.sh NAME...
-# Names: apptainer cpython cron docker jupyter mcp nginx pbs promtool pytest python rocksdb
-#   sshd sssd training typescript wine
+# Names: apptainer cpython cron docker jupyter mcp nginx ntfy pbs promtool pytest python
+#   rocksdb sshd sssd training typescript wine
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -117,6 +117,7 @@ for name; do
   jupyter) venv jupyterlab==4.7.1 jupyter-server==2.21.3 ipykernel==7.4.0 ;;
   mcp) venv mcp==2.4.1 ;;
   nginx) debian usr/sbin/nginx nginx ;;
+  ntfy) micromamba create --quiet --yes --prefix "$PWD/env" --channel conda-forge ntfy=2.21.0 >log ;;
   pbs)
     # Slurm's qsub wrappers. Installed, they would conflict with Grid Engine's commands.
     download slurm-wlm-torque || { apt-get update -qq && download slurm-wlm-torque; }

@@ -13,6 +13,7 @@ export async function testTool(
     | "jupyter"
     | "mcp"
     | "nginx"
+    | "ntfy"
     | "promtool"
     | "pytest"
     | "python"
