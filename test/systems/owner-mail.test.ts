@@ -50,7 +50,12 @@ describe("{owner}", () => {
       expect(mails).toHaveLength(3);
       expect((await ask(root, `GET /task/${bounced.id}`)).notifications).toMatchObject([
         { state: "delivered" },
-        { account: "bob", state: "failed", error: expect.stringContaining("no such user") },
+        {
+          account: "bob",
+          state: "pending",
+          pausedUntil: expect.any(String),
+          error: expect.stringContaining("no such user"),
+        },
       ]);
       return true;
     });
