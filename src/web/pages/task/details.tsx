@@ -184,12 +184,9 @@ function Notifications({ task: { notify, notifications } }: Props) {
               {event} to {channel}
               {account && ` for ${account}`}
               {error !== null && <span class="muted">: {error}</span>}
+              {pausedUntil && <span class="muted"> (paused, next try {timeOf(pausedUntil)})</span>}
             </span>
-            {pausedUntil === undefined ? (
-              <span class="muted">{timeOf(at)}</span>
-            ) : (
-              <span class="muted">paused, next try {timeOf(pausedUntil)}</span>
-            )}
+            <span class="muted">{timeOf(at)}</span>
           </li>
         ))}
       </ul>
