@@ -151,7 +151,7 @@ async function checkAll(
     sealed,
     directory,
     submittedFrom,
-    warnings = [],
+    warnings: ofScript = [],
     ...submission
   }: QueuedSubmission,
   submittedBy: string,
@@ -189,7 +189,11 @@ async function checkAll(
   if (spec.account !== undefined) await assertDriversRunPerson(deps.ports, spec);
   assertPoolKnown(spec, (name) => deps.named.get("pool", name));
   assertGangFitsPool(spec, (name) => deps.named.get("pool", name));
-  return { submission, spec, warnings: [...warnings, ...rightsWarnings(asked, rights)] };
+  return {
+    submission,
+    spec,
+    warnings: [...ofScript, ...warnings, ...rightsWarnings(asked, rights)],
+  };
 }
 
 function keyedId({ ports }: SubmitterDeps, { key, account }: TaskSpec): TaskId | undefined {
