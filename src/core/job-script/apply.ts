@@ -5,11 +5,13 @@ import { inlineItems, parseRanges } from "../group/inline-items.ts";
 import { exceedsBytes, hasControlCharacter } from "../input/text.ts";
 import { limits } from "../limits.ts";
 import { anyDirectoryId, directoryIdVariable } from "../placement/local-directory.ts";
-import { amountOf, millicoresPerCpu, type Resources } from "../resources/resources.ts";
+import { amountOf, millicoresPerCpu } from "../resources/resources.ts";
 import type { Submission } from "../spec/submission.ts";
+import type { Environment } from "../task-type/environment.ts";
+import { maskValue } from "../task-type/mask.ts";
 import { assertRunsAlone } from "./commands.ts";
 import { prefixOf } from "./find.ts";
-import type { Amount } from "./option.ts";
+import { assertLayoutChosen, isParallel, layoutOf, resourceNames, resourcesOf } from "./layout.ts";
 import { type JobScript, type PlacedOption, refusedLine, requested } from "./read.ts";
 import {
   ignoresDirectives,
@@ -20,7 +22,6 @@ import {
 } from "./variables.ts";
 
 type Given = Omit<Submission, "files">;
-type Options = Pick<JobScript, "options">;
 
 export interface AppliedScript {
   readonly submission: Given;
@@ -28,21 +29,15 @@ export interface AppliedScript {
   readonly warnings: readonly string[];
 }
 
-interface Layout {
-  readonly nodes: number;
-  readonly tasksPerNode: number;
-}
-
-const resourceNames = ["gpus", "cpus", "memory"] as const;
-
 /**
  * An amount of 0 in `given.resources` only overrides the script.
- * @throws FIELD_INVALID if the job would not do what its script says */
+ * @throws FIELD_INVALID if the job would not do what its script says
+ */
 export function withJobScript(given: Given, script: JobScript): AppliedScript {
   const passed = script.options.filter((option) => isPassed(given, script, option));
   const kept = script.options.filter((option) => !passed.includes(option));
   for (const option of kept) assertNotRefused(given, option);
-  assertOneTask(given, { options: kept });
+  assertLayoutChosen({ options: kept }, given);
   const layout = layoutOf({ options: kept }, given.gang);
   const seconds = requested(script, "seconds");
   // The driver's own requests are for a job of one task.
@@ -63,7 +58,7 @@ export function withJobScript(given: Given, script: JobScript): AppliedScript {
     const known = knownVariables(script.system, fields);
     assertRunsAlone(script, [...known, ...Object.keys({ ...environment, ...given.secrets })]);
   }
-  return { submission: { ...fields, environment }, warnings: warningsOf(script, kept) };
+  return { submission: { ...fields, environment }, warnings: warningsOf(given, script, kept) };
 }
 
 /**
@@ -79,9 +74,11 @@ export function assertSameDirectives(mark: string, script: JobScript): void {
 
 /** The value of `jobScriptVariable`. It changes with the directives (FNV-1a). */
 function markOf({ system, options }: JobScript): string {
-  // The value of a variable may be a secret.
+  // The sum must not confirm a guess at a hidden value.
   const parts = options.map(({ request, words }) =>
-    request?.variables && !request.nodes ? Object.keys(request.variables) : words,
+    request?.variables && !request.nodes
+      ? Object.entries(request.variables).map(([name, value]) => [name, maskValue(name, value)])
+      : words,
   );
   let sum = 0x81_1c_9d_c5;
   for (const byte of new TextEncoder().encode(JSON.stringify(parts)))
@@ -100,19 +97,6 @@ function isPassed(given: Given, script: JobScript, option: PlacedOption): boolea
   return passedAs !== undefined || (isOfLayout && isParallel(script));
 }
 
-function isParallel(script: Options): boolean {
-  const { nodes, tasksPerNode } = layoutOf(script, undefined);
-  return nodes * tasksPerNode > 1;
-}
-
-function layoutOf(script: Options, gang: number | undefined): Layout {
-  const nodes = gang ?? (requested(script, "nodes") || 1);
-  const counts = script.options.map(({ request: { tasks } = {} }) =>
-    tasks?.per === "job" ? Math.ceil(tasks.count / nodes) : (tasks?.count ?? 1),
-  );
-  return { nodes, tasksPerNode: Math.max(1, ...counts) };
-}
-
 /** The directory of `--here` is no choice of the user's. */
 function isReplaced(given: Given, { refusal, request }: PlacedOption): boolean {
   if (refusal?.unless === "gpus") return given.resources?.["gpus"] !== undefined;
@@ -127,44 +111,6 @@ function assertNotRefused(given: Given, option: PlacedOption): void {
   if (refusal === undefined || isReplaced(given, option)) return;
   const shown = words.join(" ").slice(0, limits.valueCharactersMax);
   throw refusedLine(line, `has ${shown}, which ${refusal.advice}`);
-}
-
-/** A batch system runs the script once, and its launcher starts the tasks. Blanket has none. */
-function assertOneTask(given: Given, script: Options): void {
-  if (given.gang !== undefined) return;
-  const layout = layoutOf(script, undefined);
-  const { nodes, tasksPerNode } = layout;
-  const isOnNodes = nodes > 1;
-  if (!isOnNodes && (tasksPerNode === 1 || given.resources?.["cpus"] !== undefined)) return;
-  const { line = 0 } =
-    script.options.findLast(({ request }) =>
-      isOnNodes ? request?.nodes : (request?.tasks?.count ?? 0) > 1,
-    ) ?? {};
-  const cpus = amountOf(resourcesOf(script, layout, undefined), "cpus") / millicoresPerCpu;
-  const problem = isOnNodes
-    ? `asks for ${nodes} nodes; pass --nodes ${nodes} --gang to run the script on each of them`
-    : `asks for ${tasksPerNode} tasks; pass --cpus ${cpus} to run the script once with the CPUs of all, or --nodes ${tasksPerNode} --gang to run it on as many nodes`;
-  throw refusedLine(line, problem);
-}
-
-/** If several options ask for one resource, the largest counts. */
-function resourcesOf(script: Options, layout: Layout, given: Resources | undefined) {
-  const { nodes, tasksPerNode } = layout;
-  const resources: Record<string, number> = { ...given };
-  function totalOf({ count, per }: Amount): number {
-    const cpus = Math.ceil(amountOf(resources, "cpus") / millicoresPerCpu) || 1;
-    const gpus = amountOf(resources, "gpus") || 1;
-    const factors = { job: 1 / nodes, node: 1, task: tasksPerNode, cpu: cpus, gpu: gpus };
-    return Math.ceil(count * factors[per]);
-  }
-  for (const name of resourceNames.filter((one) => given?.[one] === undefined)) {
-    const totals = script.options.flatMap(({ request }) => request?.[name] ?? []).map(totalOf);
-    const least = name === "cpus" && tasksPerNode > 1 ? tasksPerNode : 0;
-    const total = Math.max(least, ...totals) * (name === "cpus" ? millicoresPerCpu : 1);
-    if (total > 0) resources[name] = Math.min(total, Number.MAX_SAFE_INTEGER);
-  }
-  const wanted = Object.entries(resources).filter(([, amount]) => amount > 0);
-  return wanted.length === 0 ? undefined : Object.fromEntries(wanted);
 }
 
 function nameOf(script: JobScript): string | undefined {
@@ -214,21 +160,36 @@ function variablesOf(fields: Given, script: JobScript, kept: readonly PlacedOpti
   const { nodes, tasksPerNode } = layoutOf({ options: kept }, fields.gang);
   const hasTasks = requested({ options: kept }, "tasks") !== undefined;
   const cpus = amountOf(fields.resources, "cpus") / millicoresPerCpu;
+  const variables = kept.flatMap(({ request }) => Object.entries(request?.variables ?? {}));
+  const ofScript: Environment = Object.fromEntries(variables);
+  const cpusPer = (processes: number) => Math.max(1, Math.floor(cpus / processes));
+  // Otherwise each of MPI's processes would start a thread for every CPU of the task.
+  const ranks = script.system === "slurm" ? tasksPerNode : Number(ofScript["PBS_NP"] ?? cpus);
+  const hasRanks = ranks > 1 && /^[^#\n]*\bmpi(?:run|exec)\b/m.test(script.text);
   return {
+    ...(hasRanks && { OMP_NUM_THREADS: String(cpusPer(ranks)) }),
     ...submittedVariables(script.system, {
       name: fields.name ?? "job",
       tasks: hasTasks ? nodes * tasksPerNode : undefined,
       tasksPerNode: hasTasks ? tasksPerNode : undefined,
-      cpusPerTask: tasksPerNode > 1 ? Math.max(1, Math.floor(cpus / tasksPerNode)) : undefined,
+      cpusPerTask: tasksPerNode > 1 ? cpusPer(tasksPerNode) : undefined,
       ...rangeFacts(items?.kind === "range" ? items.ranges : undefined),
     }),
-    ...Object.fromEntries(kept.flatMap(({ request }) => Object.entries(request?.variables ?? {}))),
+    ...ofScript,
     [jobScriptVariable]: markOf(script),
   };
 }
 
-function warningsOf({ system, ignoredLines }: JobScript, kept: readonly PlacedOption[]) {
-  const parts = kept.flatMap(({ ofSite }) => ofSite?.slice(0, 2 * limits.valueCharactersMax) ?? []);
+function warningsOf(given: Given, script: JobScript, kept: readonly PlacedOption[]) {
+  const { system, ignoredLines } = script;
+  const sent = { ...given.sealedEnvironment, ...given.environment, ...given.secrets };
+  const unsent = kept
+    .flatMap(({ request }) => request?.copied ?? [])
+    .filter((name) => !given.here && !Object.hasOwn(sent, name));
+  const parts = [
+    ...kept.flatMap(({ ofSite }) => ofSite?.slice(0, 2 * limits.valueCharactersMax) ?? []),
+    ...unsent.map((name) => `the export of ${name} (pass -e ${name})`),
+  ];
   const prefix = prefixOf[system];
   const lines = `${ignoredLines.length === 1 ? "line" : "lines"} ${ignoredLines.join(", ")}`;
   const why = "an indent or an earlier command makes it a comment";

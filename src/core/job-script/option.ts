@@ -20,6 +20,8 @@ export interface Request {
   readonly range?: string;
   readonly maxParallel?: number;
   readonly variables?: Environment;
+  /** The variables that the job takes from its caller. */
+  readonly copied?: readonly string[];
   /** The program that reads the script, whatever its `#!` line says. */
   readonly shell?: string;
   /** It may be relative to the directory of the submission. */
@@ -122,18 +124,15 @@ export function readArray(text: string): Request {
   return { range, ...(maxParallel > 0 && { maxParallel }) };
 }
 
-/** `A=1,B`. A bare name is copied from the caller's environment, which only `--here` sends. */
+/** `A=1,B`. A bare name is copied from the caller's environment. */
 export function readVariables(list: string): Meaning {
   const pairs = list.split(",").map((entry) => /^([^=]*)(?:=(.*))?$/s.exec(entry.trim()) ?? []);
   // The rest may be the part of a secret after a comma.
   if (pairs.some(([, name = ""]) => !isVariableName(name)))
     throw new InvalidOption("has an invalid variable; write NAME=VALUE,NAME=VALUE, or pass -e");
   const set = pairs.flatMap(([, name, value]) => (value === undefined ? [] : [[name, value]]));
-  const copied = pairs.flatMap(([, name, value]) => (value === undefined ? [name] : []));
-  return {
-    request: { variables: Object.fromEntries(set) },
-    ...(copied.length > 0 && { ofSite: `the export of ${copied.join(", ")}` }),
-  };
+  const copied = pairs.flatMap(([, name = "", value]) => (value === undefined ? [name] : []));
+  return { request: { variables: Object.fromEntries(set), copied } };
 }
 
 export function invalidValue(text: string, expected: string): InvalidOption {

@@ -69,6 +69,11 @@ const scriptNames = {
   index: { slurm: "SLURM_ARRAY_TASK_ID", pbs: "PBS_ARRAYID PBS_ARRAY_INDEX", sge: "SGE_TASK_ID" },
 };
 
+/** The variable with the directory from which a job was submitted. */
+export function submitDirectoryVariable(system: BatchSystem): string {
+  return scriptNames.directory[system].replace(/ .*/, "");
+}
+
 const jobNames = {
   id: { slurm: "SLURM_JOB_ID SLURM_JOBID", pbs: "PBS_JOBID" },
   sharedId: { sge: "JOB_ID" },

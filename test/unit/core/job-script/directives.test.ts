@@ -46,6 +46,7 @@ describe("followed options", () => {
     ["slurm", "-G 2 --cpus-per-gpu=3", { resources: { gpus: 2, cpus: 6_000 } }],
     ["slurm", "--gpus-per-task=2;--mem-per-gpu=1G", { resources: { gpus: 2, memory: 2 * gib } }],
     ["slurm", "--mem-per-cpu=512;-c 4", { resources: { cpus: 4_000, memory: 2 * gib } }],
+    ["slurm", "--ntasks=1 --ntasks-per-node=16 -c 2", { resources: { cpus: 2_000 } }],
     ["slurm", "-N 1-4 -n1 --mem=96GB", { resources: { memory: 96 * gib } }],
     ["slurm", "--array=001-010:3%2", { array: { ...range([1, 10, 3]), maxParallel: 2 } }],
     ["slurm", "-a 7,0", { array: range([0, 0, 1], [7, 7, 1]) }],
@@ -82,6 +83,12 @@ describe("followed options", () => {
       A: "1",
       B: "3",
     });
+  });
+
+  it("names an exported variable only if the task lacks it", () => {
+    const here = { cwd: "/home/ada", sealedEnvironment: { A: "1" } };
+    expect(submit(scriptOf("--export=A"), here).warnings).toEqual([]);
+    expect(submit(scriptOf("--export=A")).warnings).toEqual([expect.stringContaining("-e A")]);
   });
 
   it("lets each field override its line, and null remove a resource", () => {
@@ -149,6 +156,7 @@ describe("refused options", () => {
   it.for([
     ["slurm", "-n 4 -c 2", "--cpus 8", { resources: { cpus: 8 } }],
     ["slurm", "--nodes=2", "--nodes 2 --gang", { gang: 2 }],
+    ["slurm", "-N 2 --ntasks-per-node=3", "--cpus 6", { resources: { cpus: 6 } }],
     ["slurm", "-d afterok:12", "--after", { afterAny: ["a"] }],
     ["slurm", "--begin=16:00", "--at", { notBefore: "2030-01-01" }],
     ["slurm", "--chdir=/scratch", "--cwd", { cwd: "/srv" }],
@@ -198,6 +206,8 @@ describe("refused options", () => {
       "timeoutMs",
     );
     expect(refusalOf(scriptOf("-t 2"), { environment })).toMatchObject({ code: "FIELD_INVALID" });
+    const exported = { environment: submit(scriptOf("--export=A=1")).environment };
+    expect(refusalOf(scriptOf("--export=A=2"), exported)).toMatchObject({ code: "FIELD_INVALID" });
   });
 });
 
@@ -277,6 +287,22 @@ describe("variables", () => {
       SLURM_CPUS_PER_TASK: "2",
       SLURM_CPUS_ON_NODE: "8",
     });
+  });
+
+  it("gives one node the tasks and the memory of two", () => {
+    const task = submit(scriptOf("-N 2 --ntasks-per-node=2 --mem=1G"), { resources: { cpus: 4 } });
+    expect(task.resources).toEqual({ cpus: 4_000, memory: 2 * gib });
+    expect(variablesOf(task)).toMatchObject({ SLURM_NNODES: "1", SLURM_NTASKS: "4" });
+  });
+
+  it.for([
+    ["slurm", "-n 4", "mpirun ./a", "2"],
+    ["slurm", "-n 4", "./a # mpirun", undefined],
+    ["pbs", "-l nodes=1:ppn=8", "mpiexec ./a", "1"],
+    ["pbs", "-l select=1:ncpus=8:mpiprocs=2", "mpiexec ./a", "4"],
+  ])("%s: %s with %s has %s threads in each process", ([system, options, body, threads]) => {
+    const task = submit(scriptOf(options, system, body), { resources: { cpus: 8 } });
+    expect(task.environment.OMP_NUM_THREADS).toBe(threads);
   });
 
   it("gives a member of a gang its rank, and neither an index nor a host", () => {
