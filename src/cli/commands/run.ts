@@ -100,7 +100,7 @@ export class Run extends Command {
     const flags =
       jobScript === undefined
         ? given
-        : (await import("../job-script/flags.ts")).withScriptArray(given, jobScript);
+        : (await import("../job-script/flags.ts")).withScriptFlags(given, jobScript);
     const fields = { ...readNewTask(flags), ...readGroupFields(flags) };
     const detached = await detachedFields(flags, fields);
     if (Object.hasOwn(fields.environment ?? {}, "DEFAULT_COMMAND")) {

@@ -1,7 +1,11 @@
 // What `run` and `submit` must know of a job script before they read their other flags.
 
-import { readJobScript, requested } from "../../core/job-script/read.ts";
-import { ignoresDirectives, jobScriptVariable } from "../../core/job-script/variables.ts";
+import { type JobScript, readJobScript, requested } from "../../core/job-script/read.ts";
+import {
+  ignoresDirectives,
+  jobScriptVariable,
+  submitDirectoryVariable,
+} from "../../core/job-script/variables.ts";
 import type { GroupFlags } from "../groups/flags.ts";
 
 type Flags = GroupFlags & {
@@ -9,15 +13,26 @@ type Flags = GroupFlags & {
   readonly env?: readonly string[] | undefined;
 };
 
-/** With the script's array, flags such as `--max-parallel` work. @throws FIELD_INVALID */
-export function withScriptArray<T extends Flags>(flags: T, text: string): T {
+/** Adds the flags that the script implies. @throws FIELD_INVALID */
+export function withScriptFlags<T extends Flags>(flags: T, text: string): T {
   if (flags.env?.includes(`${jobScriptVariable}=${ignoresDirectives}`)) return flags;
   const script = readJobScript(text, flags.driver);
   if (script === undefined) return flags;
+  return { ...flags, ...arrayFlags(script, flags), ...directoryFlags(script, flags) };
+}
+
+/** With these, flags such as `--max-parallel` work. */
+function arrayFlags(script: JobScript, flags: Flags) {
   const range = requested(script, "range");
-  const hasItems = flags.array ?? flags.matrix ?? flags.each ?? flags["on-every-node"];
+  const items = flags.array ?? flags.matrix ?? flags.each;
   // The node refuses a gang.
-  if (range === undefined || hasItems || flags.gang) return flags;
+  if (range === undefined || items !== undefined || flags["on-every-node"] || flags.gang) return {};
   const limit = requested(script, "maxParallel");
-  return { ...flags, array: range, "max-parallel": flags["max-parallel"] ?? limit?.toString() };
+  return { array: range, "max-parallel": flags["max-parallel"] ?? limit?.toString() };
+}
+
+/** A script that asks for another directory may still read files in this one. */
+function directoryFlags(script: JobScript, { cwd, env = [] }: Flags) {
+  if (cwd === undefined || requested(script, "directory") === undefined) return {};
+  return { env: [`${submitDirectoryVariable(script.system)}=${process.cwd()}`, ...env] };
 }

@@ -14,11 +14,12 @@ export function planJob(task: NewTask, each: string | undefined): ParsedSubmissi
 }
 
 export function sayOptions(job: ParsedSubmission): void {
-  const { name, timeoutMs, resources = {}, driverOptions = {} } = job;
+  const { name, timeoutMs, resources = {}, driverOptions = {}, array } = job;
   const options = [
     ...(name === undefined ? [] : [["name", name]]),
     ...(timeoutMs ? [["timeout", formatDuration(timeoutMs)]] : []),
     ...inOrder(resources).map(([kind, amount]) => [kind, quantityText(kind, amount)]),
+    ...(array?.maxParallel ? [["max-parallel", array.maxParallel]] : []),
     ...Object.entries(driverOptions),
   ];
   if (options.length > 0) say(harmless(`with ${options.map((pair) => pair.join(" ")).join(", ")}`));

@@ -19,7 +19,7 @@ import { usage } from "../flags/read-flag.ts";
 import { readNewTask } from "../flags/task-flags.ts";
 import { readGroupFields } from "../groups/flags.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
-import { withScriptArray } from "./flags.ts";
+import { withScriptFlags } from "./flags.ts";
 import type { LocalJobScript } from "./words.ts";
 
 type Flags = Parameters<typeof submitAndReport>[2] &
@@ -37,7 +37,7 @@ export async function submitJobScript(
   const problem = lineEndingsWarning([{ path, isExecutable: true }]);
   if (problem !== undefined) throw new BlanketError("UPLOAD_INVALID", problem);
 
-  const { here: _here, ...flags } = withScriptArray(given, text);
+  const { here: _here, ...flags } = withScriptFlags(given, text);
   const destination = destinationOf(path);
   const shell = requested(script, "shell");
   const interpreter = shell === undefined ? (interpreterOf(text)?.argv ?? ["bash"]) : [shell];

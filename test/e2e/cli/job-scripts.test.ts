@@ -71,6 +71,23 @@ it("queues a copy with its arguments, and retries only the same lines", async ()
   expect(changed).toMatchObject({ code: 2, err: expect.stringContaining("#PBS") });
 });
 
+it("keeps the members that succeeded if only the original of the script was edited", async () => {
+  const lines = [
+    "#SBATCH -a 1-2",
+    "echo $SLURM_ARRAY_TASK_ID >>runs",
+    "[ $SLURM_ARRAY_TASK_ID = 1 ]",
+  ];
+  const type = await directoryWith({ "job.sh": lines.join("\n") });
+  await type("blanket submit job.sh --wait; echo true >>job.sh; blanket retry last --wait");
+  expect((await type("sort runs")).out).toBe("1\n2\n2\n");
+});
+
+it("tells a script that changes its directory where it was submitted", async () => {
+  const type = await directoryWith({ "job.sh": "#SBATCH -D jobs\nls $SLURM_SUBMIT_DIR; ls" });
+  expect((await type("blanket submit job.sh")).code).toBe(2);
+  expect((await type("blanket submit job.sh --cwd jobs --follow")).out).toBe("job.sh\njobs\n");
+});
+
 it("gives a schedule the script's options, and refuses other lines in an edit", async () => {
   const type = await directoryWith({
     "job.sh": "#!/bin/sh\n#SBATCH -t 5 -p gpu\necho $SLURM_NNODES",

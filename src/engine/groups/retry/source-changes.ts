@@ -11,6 +11,7 @@ import {
   type SourcesQuery,
 } from "../../../core/group/source-files.ts";
 import { textOf } from "../../../core/group/step-text.ts";
+import { scriptsRunBy } from "../../../core/job-script/find.ts";
 import { limits } from "../../../core/limits.ts";
 import type { TaskRecord } from "../../../core/record/record.ts";
 import { isSubmittedType, stemOf } from "../../../core/spec/submitted-file.ts";
@@ -75,13 +76,19 @@ export function sourcesQuery(
   const command = steps.findLast(({ name }) => name === decided.spec.member?.step)?.text ?? "";
   const isOwn = (path: string) =>
     Object.hasOwn(namedFiles?.stamps ?? {}, path) || mayImport(command, path);
+  // A job script runs from its upload, so an edit of the original does not reach the member.
+  const copied = scriptsRunBy(decided.spec.environment["DEFAULT_COMMAND"] ?? "")
+    .filter(({ isUpload }) => isUpload)
+    .map(({ path }) => path);
   const [run] = groups;
   const [continued = run.id] = run.decided.spec.progress?.earlier ?? [];
   return {
     directory,
     from: Math.floor((replica.rows.get(continued) ?? run).createdAt),
     until: Math.ceil(finishedAt(run)) || Number.MAX_SAFE_INTEGER,
-    ofOthers: sourcesAmong(steps.flatMap(({ read }) => read)).filter((path) => !isOwn(path)),
+    ofOthers: sourcesAmong([...steps.flatMap(({ read }) => read), ...copied]).filter(
+      (path) => !isOwn(path),
+    ),
     ofItems,
     written: sourcesAmong(steps.flatMap(({ written }) => written)),
     typeFiles: [...new Set(types)].map(
