@@ -1,8 +1,10 @@
 import { BlanketError } from "../../core/errors.ts";
+import { shellWord } from "../../present/shell-word.ts";
 import { usage } from "../flags/read-flag.ts";
 import { shellLine } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { hasTypeExtension } from "../type-file/names.ts";
+import { isLocalFile } from "../present/missing-files.ts";
+import { hasTypeExtension, localCommand } from "../type-file/names.ts";
 
 export const scheduleArgument = wordArgument({
   required: true,
@@ -47,10 +49,11 @@ export function splitFile(words: readonly string[], type: string | undefined) {
 export function readWhen(first: string, rest: readonly string[] = []): string {
   if (/^@(?:every|at)$/i.test(first) || rest.length === 0) return [first, ...rest].join(" ");
   if (/\s|^@|^R\d*\//.test(first)) {
-    const word = JSON.stringify(rest[0]?.slice(0, 80));
-    throw usage(
-      `unexpected argument ${word}; put -- before the command that you want to run, or --type before a task type.`,
-    );
+    const [word = ""] = rest;
+    const advice = isLocalFile(word)
+      ? `to run that file, write \`-f ${shellWord(word)} -- ${localCommand(word)}\``
+      : "put -- before the command that you want to run, or --type before a task type";
+    throw usage(`unexpected argument ${JSON.stringify(word.slice(0, 80))}; ${advice}.`);
   }
   throw usage(
     `the shell split the expression into ${rest.length + 1} words, and may have replaced * with file names; put it in quotes, as in "30 2 * * *".`,

@@ -1,6 +1,8 @@
+import { statSync } from "node:fs";
 import { basename } from "node:path";
 
 import { typeNameOf } from "../../config/task-type/type-file-name.ts";
+import { orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { submittedTypeName } from "../../core/spec/submitted-file.ts";
 import { shellWord } from "../../present/shell-word.ts";
@@ -20,8 +22,14 @@ export function typesMeant(word: string): readonly string[] {
   return hasTypeExtension(word) ? [...new Set([word, submittedTypeName(stemFor(word))])] : [word];
 }
 
-/** `sbatch` and `qsub` take a script in place of the type. */
+/** For a script without directives, which `sbatch` and `qsub` would take in place of the type. */
 export function scriptAdvice(path: string): string {
-  const command = `blanket run -f ${shellWord(path)} -- ${shellWord(`./${basename(path)}`)}`;
-  return `To run this file, use \`${command}\`.`;
+  return `To run this file, use \`blanket run -f ${shellWord(path)} -- ${localCommand(path)}\`.`;
+}
+
+/** The command that runs a local file after `-f` has sent it. */
+export function localCommand(path: string): string {
+  const mode = orUndefined(() => statSync(path).mode) ?? 0o755;
+  const needsShell = path.endsWith(".sh") && (mode & 0o100) === 0;
+  return `${needsShell ? "bash " : ""}${shellWord(`./${basename(path)}`)}`;
 }

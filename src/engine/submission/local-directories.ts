@@ -129,7 +129,7 @@ function tooFewShare(path: string, copies: Named, without: Named): BlanketError 
       ? [`is missing or closed to the task on ${namesOf(without).join(", ")}`]
       : []),
   ];
-  const message = `--here needs your directory, but ${path} ${problems.join(" and ")}, and the task cannot run on the other nodes alone; send your files with \`-f .\` instead, or use each node's own copy with --cwd.`;
+  const message = `the task needs your directory, but ${path} ${problems.join(" and ")}, and it cannot run on the other nodes alone; send your files with \`-f .\` instead, or use each node's own copy with --cwd.`;
   const nodes = namesOf([...copies, ...without]);
   return new BlanketError("FIELD_INVALID", message, { field: "cwd", nodes });
 }
