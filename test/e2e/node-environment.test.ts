@@ -56,7 +56,7 @@ describe("the environment of a command", () => {
     expect(nonces).toHaveLength(1);
     expect(rest).toEqual({
       PYTHONUNBUFFERED: "1",
-      PATH: `${process.env["PATH"]}:${dirname(launcher)}`,
+      PATH: `${process.env["PATH"]}:${dirname(launcher)}:/home/of-the-node/.local/bin`,
       HOME: "/home/of-the-node",
       USER: "somebody",
       LOGNAME: "somebody",
