@@ -346,8 +346,9 @@ describe("failures", () => {
   test("what may have made a task is not to be asked again unseen", async () => {
     const asking = await serveWith((_request, reply) => void reply.destroy());
     const task = { type: "t" };
-    for (const act of [asking.submit(task), asking.submitAll([task]), asking.retryTask("0e")]) {
-      expect((await failureOf(act)).message).toBe(
+    const acts = [asking.submit(task), asking.submitAll([task]), asking.retryTask("0e")];
+    for (const { message } of await Promise.all(acts.map((act) => failureOf(act)))) {
+      expect(message).toBe(
         `the connection to ${asking.url} was lost; the node may have accepted the task, so check \`blanket ps\` before you try again.`,
       );
     }
