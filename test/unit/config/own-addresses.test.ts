@@ -18,9 +18,8 @@ const beforeVpn = (name: string, tables?: Record<string, string>) =>
 
 test.each(
   `docker0 docker_gwbridge br-3f9a1c07d2e4 podman1 cni-podman0 virbr0 lxdbr0 lxcbr0 incusbr0
-   vboxnet0 cni0 flannel.1 kube-ipvs0 nodelocaldns cilium_host tunl0 vxlan.calico wireguard.cali`.split(
-    /\s+/,
-  ),
+   vboxnet0 cni0 flannel.1 kube-ipvs0 nodelocaldns cilium_host tunl0 vxlan.calico
+   wireguard.cali`.split(/\s+/),
 )("%s comes after a VPN", (name) => {
   expect(beforeVpn(name)).toBe(false);
 });
