@@ -19,6 +19,7 @@ import { parseIfMatch } from "../../src/contract/rest/edit.ts";
 import { parseEventNames } from "../../src/contract/rest/event-names.ts";
 import { parseEventPosition } from "../../src/contract/rest/event-position.ts";
 import { parseLogPosition } from "../../src/contract/rest/log-position.ts";
+import { parseSubmission } from "../../src/contract/rest/submission.ts";
 import { parseTaskCursor } from "../../src/contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../src/contract/rest/task-query.ts";
 import { locateKeys, placeProblem } from "../../src/contract/text/locate-keys.ts";
@@ -102,6 +103,14 @@ const parsers: Record<string, [fragments: string[], parse: (text: string) => unk
   "log orders": [token, parseLogOrder],
   "event names": [token, parseEventNames],
   "If-Match": [token, parseIfMatch],
+  directives: [
+    ["1", "a", ":", ",", "=", " ", "\n", "'", "$", "."],
+    (text) => parseSubmission({ type: "bash_task", jobScript: `#PBS -l nodes=1:mem=${text}` }),
+  ],
+  "the commands of job scripts": [
+    shell,
+    (text) => parseSubmission({ type: "bash_task", jobScript: `#SBATCH -t 1\n${text}` }),
+  ],
   flags: [
     ["-", "t", "q", "=", " ", "--types"],
     (text) => readWords(knownFlags(psFlags), text.slice(0, 999).split(" ")),

@@ -2,7 +2,7 @@
 // that is not found, or with an empty variable, and then often succeeds without doing its work.
 
 import type { BatchSystem } from "../driver/batch.ts";
-import { splitScript } from "../task-type/command-words.ts";
+import { type PlacedCall, splitScript } from "../task-type/command-words.ts";
 import { otherLanguageOf } from "../task-type/shebang.ts";
 import { type JobScript, refusedLine } from "./read.ts";
 
@@ -11,6 +11,8 @@ const launcher = /^(?:srun|pbsdsh|qrsh)$/;
 
 /** `$NAME` or `${NAME…}`, unless it has a default or a test, as in `${NAME:-1}`. */
 const reference = /(?<!\\)\$(?:(\w+)|\{(\w+)(?!\w|:?[-=+?]))/g;
+/** `NAME=…` or `${NAME:=…}`. */
+const assignment = /(?<![\w$])(\w+):?=/g;
 
 /** In PBS and Grid Engine, TMPDIR is the job's own, and scripts empty it. */
 const ofSystem: Readonly<Record<BatchSystem, RegExp>> = {
@@ -22,20 +24,20 @@ const ofSystem: Readonly<Record<BatchSystem, RegExp>> = {
 /** For a job outside its system. `set` has the variables that it gets. @throws FIELD_INVALID */
 export function assertRunsAlone({ text, system }: JobScript, set: readonly string[]): void {
   if (otherLanguageOf(text) !== undefined) return;
+  // An empty value in the log does no harm.
+  const calls = splitScript(text).calls.filter(({ isProse }) => !isProse);
+  const handled = new Set([...set, ...calls.flatMap((call) => handledBy(call, text))]);
   const orDriver = `or pass --driver ${system}`;
-  for (const { program = "", words, isProse, start } of splitScript(text).calls) {
+  for (const { program = "", words, start } of calls) {
     const line = () => text.slice(0, start).split("\n").length;
     if (launcher.test(program)) {
       const advice = `remove ${program} and its options, so that the command runs once, ${orDriver}`;
       throw refusedLine(line(), `calls ${program}, which works only in a real job; ${advice}`);
     }
-    // An empty value in the log does no harm.
-    if (isProse) continue;
     const expanded = words.map((word) => word.replaceAll(/("[^"]*")|'[^']*'/g, "$1")).join(" ");
-    const name = Array.from(
-      expanded.matchAll(reference),
-      ([, bare, braced]) => bare ?? braced,
-    ).find((one = "") => ofSystem[system].test(one) && !set.includes(one) && !isHandled(one, text));
+    const name = namesIn(expanded, reference).find(
+      (one) => ofSystem[system].test(one) && !handled.has(one),
+    );
     if (name === undefined) continue;
     const example = name.endsWith("TMPDIR") ? `, as in ${name}=$(mktemp -d)` : " or with -e";
     const advice = `set it in the script${example}, ${orDriver}`;
@@ -43,10 +45,12 @@ export function assertRunsAlone({ text, system }: JobScript, set: readonly strin
   }
 }
 
-/** Whether the script assigns the variable, or tests whether it is empty. */
-function isHandled(name: string, text: string): boolean {
-  const code = text.replaceAll(/^\s*#.*/gm, "");
-  return new RegExp(String.raw`(?<![\w$])${name}:?=|\s-[dfnsvz] +"?\$?\{?${name}\b`).test(
-    code.replaceAll(/^\s*(?:echo|printf)\b.*/gm, ""),
-  );
+/** The variables that a call assigns, or tests as in `[ -n "$NAME" ]`. */
+function handledBy({ program = "", start, end }: PlacedCall, text: string): readonly string[] {
+  const call = text.slice(start, end);
+  return namesIn(call, /^(?:\[\[?|test)$/.test(program) ? /(\w+)/g : assignment);
+}
+
+function namesIn(text: string, pattern: RegExp): readonly string[] {
+  return Array.from(text.matchAll(pattern), ([, first, second]) => first ?? second ?? "");
 }

@@ -87,7 +87,7 @@ export function readCount(text: string): number {
 
 /** A letter is a power of 1024, as in Slurm and PBS. A bare number counts in `unitBytes`. */
 export function readBytes(text: string, unitBytes: number): number {
-  const [, digits, letter, suffix] = /^(\d+\.?\d*|\.\d+)([kmgtp])?(i?b)?$/i.exec(text) ?? [];
+  const [, digits, letter, suffix] = /^(\d+(?:\.\d*)?|\.\d+)([kmgtp])?(i?b)?$/i.exec(text) ?? [];
   const unit = suffix === undefined ? unitBytes : 1;
   const scale = letter === undefined ? unit : 1_024 ** ("kmgtp".indexOf(letter.toLowerCase()) + 1);
   const bytes = Math.ceil(Number(digits) * scale);

@@ -1,7 +1,9 @@
 // The options of qsub(1), in TORQUE and OpenPBS, and in Grid Engine.
 
 import {
+  type Amount,
   InvalidOption,
+  invalidValue,
   type Meaning,
   type Option,
   quoted,
@@ -39,9 +41,8 @@ function all(names: string, values: number, read: Reader): Rules {
 function listOf(readers: Readonly<Record<string, Reader>>): Rule {
   function read(entry: string, text: string): Meaning {
     const [, name = "", value = ""] = /^([^=]*)=?(.*)$/s.exec(entry) ?? [];
-    return (
-      (Object.hasOwn(readers, name) ? readers[name] : undefined)?.(value, text) ?? passed("", text)
-    );
+    const reader = Object.hasOwn(readers, name) ? readers[name] : undefined;
+    return (reader ?? passed)(value, text);
   }
   return { values: 1, read, isList: true };
 }
@@ -52,9 +53,13 @@ function each(names: string, read: Reader): Record<string, Reader> {
 
 const time: Reader = (value) => ({ request: { seconds: readClockTime(value) } });
 const cpus: Reader = (value) => ({ request: { cpus: { count: readCount(value), per: "node" } } });
-const gpus: Reader = (value) => ({ request: { gpus: { count: readCount(value), per: "node" } } });
+/** Some sites have a bare `gpu`, or `gpu=true`. */
+const gpus: Reader = (value) => {
+  const count = /^(?:true)?$/i.test(value) ? 1 : readCount(value);
+  return { request: { gpus: { count, per: "node" } } };
+};
 
-function memory(per: "node" | "cpu"): Reader {
+function memory(per: Amount["per"]): Reader {
   return (value) => ({ request: { memory: { count: readBytes(value, 1), per } } });
 }
 
@@ -75,7 +80,7 @@ const common: Rules = {
 
 const partsOfChunk: Readonly<Record<string, Reader>> = {
   ...each("ppn ncpus", cpus),
-  ...each("gpus ngpus", gpus),
+  ...each("gpu gpus ngpus", gpus),
   mem: memory("node"),
   mpiprocs: (value) => ({ request: { variables: { PBS_NP: String(readCount(value)) } } }),
 };
@@ -87,13 +92,12 @@ function chunks(base: Request): Reader {
     const nodes = kinds.reduce((sum, [first = ""]) => sum + (/^\d+$/.test(first) ? +first : 1), 0);
     const others: string[] = [];
     let request: Request = { ...base, nodes };
-    for (const part of kinds[0] ?? []) {
+    for (const part of kinds[0]?.filter((one) => !/^\d+$/.test(one)) ?? []) {
       const [name = "", amount = ""] = part.split("=");
       if (Object.hasOwn(partsOfChunk, name))
         request = { ...request, ...partsOfChunk[name]?.(amount, part).request };
-      else if (/^\d+$/.test(part)) continue;
       else if (/^\w[\w.-]*$/.test(name)) others.push(part);
-      else readCount(part);
+      else throw invalidValue(part, "a number or a resource");
     }
     return { request, ...(others.length > 0 && passed("", `-l ${others.join(":")}`)) };
   };
@@ -108,8 +112,8 @@ const pbsRules: Rules = {
     select: chunks({ variables: { PBS_NP: "1" } }),
     procs: (value) => ({ request: { tasks: { count: readCount(value), per: "job" } } }),
     ncpus: cpus,
-    ...each("gpus ngpus", gpus),
-    mem: memory("node"),
+    ...each("gpu gpus ngpus", gpus),
+    mem: memory("job"),
     pmem: memory("cpu"),
   }),
   "-W": listOf({
@@ -145,9 +149,7 @@ const gridEngineRules: Rules = {
   ...all("-pe", 2, readSlots),
   "-l": listOf({
     h_rt: time,
-    ...each("gpu gpus gpu_card", (value, text) =>
-      gpus(/^(?:true)?$/i.test(value) ? "1" : value, text),
-    ),
+    ...each("gpu gpus ngpus gpu_card", gpus),
     // A site enforces only some of these, so its driver keeps the name.
     ...each("mem mf mem_free m_mem_free h_vmem h_rss h_data virtual_free vf", (value, text) => ({
       ...memory("cpu")(value, text),

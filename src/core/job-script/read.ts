@@ -2,6 +2,7 @@
 
 import { type BatchSystem, batchSystems } from "../driver/batch.ts";
 import { BlanketError } from "../errors.ts";
+import { limits } from "../limits.ts";
 import { splitScript } from "../task-type/command-words.ts";
 import { directivePattern, prefixOf } from "./find.ts";
 import { InvalidOption, type Option, type Request } from "./option.ts";
@@ -29,6 +30,8 @@ interface Directive {
   readonly counts: boolean;
 }
 
+const tooMany = `passes the limit of ${limits.jobScriptOptionsMax} options; remove some`;
+
 const readers = { slurm: readSlurmLine, pbs: readPbsLine, sge: readGridEngineLine } as const;
 
 /**
@@ -45,12 +48,13 @@ export function readJobScript(text: string, driver?: string): JobScript | undefi
   if (system === undefined) return undefined;
   const own = directives.filter((one) => one.system === system);
   const options = own.filter(({ counts }) => counts).flatMap(optionsOf);
+  const surplus = options[limits.jobScriptOptionsMax];
+  if (surplus !== undefined) throw refusedLine(surplus.line, tooMany);
+  const last = new Map(options.map((option) => [option.key, option]));
   return {
     text,
     system,
-    options: options.filter(
-      ({ key }, at) => options.findLastIndex((one) => one.key === key) === at,
-    ),
+    options: options.filter((option) => last.get(option.key) === option),
     ignoredLines: own.filter(({ counts }) => !counts).map(({ line }) => line),
   };
 }
@@ -106,9 +110,6 @@ function wordsOf(text: string): readonly string[] {
     end = pattern.lastIndex;
   }
   if (/^\s*["']/.test(text.slice(end))) throw new InvalidOption("has a quote that is not closed");
-  if (words.length > wordsMax) throw new InvalidOption(`has more than ${wordsMax} words`);
+  if (words.length > 2 * limits.jobScriptOptionsMax) throw new InvalidOption(tooMany);
   return words;
 }
-
-/** Far more than there are options. */
-const wordsMax = 500;

@@ -61,7 +61,8 @@ function readGres(value: string, word: string): Meaning {
   const cards = entries.filter(isGpu).map((entry) => {
     const rest = entry.slice("gpu:".length);
     if (rest === "") return "1";
-    return /^[\w.-]*[a-z][\w.-]*$/i.test(rest) ? `${rest}:1` : rest;
+    const isTypeAlone = /^[\w.-]+$/.test(rest) && /\D/.test(rest);
+    return isTypeAlone ? `${rest}:1` : rest;
   });
   const others = entries.filter((entry) => !isGpu(entry) && entry !== "none");
   if (others.some((entry) => /^(?:shard|mps)\b/.test(entry)))

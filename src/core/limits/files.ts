@@ -128,6 +128,8 @@ export const fileLimits = {
   sourceBytesMax: 4 * 1024 * 1024,
   /** Of a longer job script, only this much is searched for directives. */
   jobScriptBytesMax: 64 * 1024,
+  /** More than any batch system has, and few enough to compare each with all others. */
+  jobScriptOptionsMax: 300,
   /** The newest half-written paths that each of their 256 records keeps, within `specBytesMax`. */
   unfinishedPathsMax: 400,
 } as const;

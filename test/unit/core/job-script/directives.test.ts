@@ -193,7 +193,8 @@ describe("refused options", () => {
     ["--array=9-1", "backwards"],
     ["-J last", "--name"],
     ["hetjob", "separate"],
-  ])("%s", ([options, cause]) => {
+    ["-v ".repeat(301), "300 options"],
+  ])("%# of the invalid lines", ([options, cause]) => {
     expect(refusalOf(scriptOf(`-t 1;${options}`))).toMatchObject({
       line: 3,
       message: expect.stringContaining(cause),
@@ -216,6 +217,7 @@ describe("commands that need the batch system", () => {
     ["slurm", "time srun -u python train.py"],
     ["slurm", 'rm -r "$SLURM_TMPDIR"/*'],
     ["slurm", "out=runs/${SLURM_JOB_PARTITION}"],
+    ["slurm", "tar -x -f $SLURM_TMPDIR/a.tar"],
     ["pbs", "cd $TMPDIR"],
     ["sge", "mpirun -machinefile $PE_HOSTFILE a.out"],
   ])("%s: %s", ([system, body]) => {
