@@ -11,7 +11,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
-import { shellLine, newTaskFlags, readNewTask } from "../flags/task-flags.ts";
+import { shellLine, newTaskFlags, readNewTask, readVariables } from "../flags/task-flags.ts";
 import type { EachFile } from "../groups/each-file.ts";
 import { groupFlags, readGroupFields, type GroupFlags } from "../groups/flags.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
@@ -142,7 +142,8 @@ export class Run extends Command {
 /** The text of the job script that the command runs, if that is a local file. */
 async function jobScriptOf(command: readonly string[], flags: Flags) {
   const cwd = flags.cwd ?? (flags.here ? "." : null);
-  const environment = { DEFAULT_COMMAND: shellLine(command) };
+  const given = readVariables(flags.env ?? [], process.env);
+  const environment = { ...given, DEFAULT_COMMAND: shellLine(command) };
   const task: NewTask = { type: "bash_task", environment, ...(cwd && { cwd }) };
   return (await withLocalScript(task, flags.file)).jobScript;
 }

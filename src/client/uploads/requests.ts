@@ -1,4 +1,5 @@
 import type { SubmissionPreview } from "../../core/group/view.ts";
+import { ignoresDirectives, jobScriptVariable } from "../../core/job-script/variables.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { apiOf } from "../api/call.ts";
 import type { LongCall } from "../api/long-calls.ts";
@@ -159,6 +160,7 @@ export async function withLocalScript<
   const command = task.type === "bash_task" ? commandOf(task) : undefined;
   if (command === undefined || task.jobScript !== undefined) return task;
   if (files.length === 0 && !task.cwd && !command.includes("/")) return task;
+  if (task.environment?.[jobScriptVariable] === ignoresDirectives) return task;
   const { findJobScript } = await import("./job-script.ts");
   const jobScript = findJobScript(command, listUploads(files), task.cwd ?? undefined);
   return jobScript === undefined ? task : { ...task, jobScript };

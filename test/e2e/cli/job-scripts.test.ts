@@ -53,6 +53,8 @@ it("follows the lines of a script that `run` starts, here or in an upload", asyn
     expect(await type(`blanket run --follow ${words}`)).toMatchObject({ code: 0, out: "1\n2\n" });
     expect(await shown("last")).toMatchObject({ timeout: 86_400 });
   }
+  const ignored = "-e BLANKET_JOB_SCRIPT=none --dry-run -f . -- jobs/job.sh";
+  expect((await type(`blanket run ${ignored}`)).out).toBe("jobs/job.sh\n");
   const [member] = (await cli.output("ps", "-q", "--group", "last")).split("\n");
   expect((await shown(member)).requires).toContain("job-scripts");
 });

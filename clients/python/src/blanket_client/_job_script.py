@@ -20,7 +20,8 @@ CALL = re.compile(
 
 def with_job_script(fields: Json, command: str, sources: Sequence[tuple[str, str]]) -> Json:
     """`sources` are the local path and the destination of each upload."""
-    if fields["type"] != "bash_task" or "jobScript" in fields:
+    is_ignored = (fields.get("environment") or {}).get("BLANKET_JOB_SCRIPT") == "none"
+    if fields["type"] != "bash_task" or "jobScript" in fields or is_ignored:
         return fields
     for script in _scripts_run_by(command):
         for path in _local_paths(script, sources, fields.get("cwd")):
