@@ -1,18 +1,18 @@
 // What `schedule import` says about the unit files of systemd, which it does not import.
 
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { homedir, hostname } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 
 import { parseUnit } from "../../calendar/systemd-unit.ts";
 import type { Client } from "../../client/client.ts";
-import { BlanketError, orUndefined } from "../../core/errors.ts";
+import { BlanketError, errnoOf, orUndefined } from "../../core/errors.ts";
 import { slug } from "../../core/schedule/imported-name.ts";
 import { harmless } from "../../present/harmless.ts";
 import { isLocalFile } from "../present/missing-files.ts";
 import { say } from "../terminal/terminal.ts";
 import { readCrontab } from "./read-crontab.ts";
-import { replacementOf } from "./timer-commands.ts";
+import { replacementOf, type TimerContext } from "./timer-commands.ts";
 
 /** The text of each unit, by its file. */
 type Units = ReadonlyMap<string, string>;
@@ -40,6 +40,7 @@ export async function adviseOnUnits(units: Units, client: Pick<Client, "status">
       node,
       home,
       directory: isForUser ? home : undefined,
+      readEnvFile,
     });
     const lines = [
       `${shown(file)} is a systemd unit, and not a crontab. To replace it, write:`,
@@ -79,4 +80,12 @@ async function readWithDropIns(file: string): Promise<string> {
   const files = [file, ...dropIns.map((name) => join(`${file}.d`, name))];
   const texts = await Promise.all(files.filter((each) => isLocalFile(each)).map(readCrontab));
   return texts.join("\n");
+}
+
+function readEnvFile(path: string): ReturnType<TimerContext["readEnvFile"]> {
+  try {
+    return { isMissing: false, text: readFileSync(path, "utf8") };
+  } catch (error) {
+    return { isMissing: errnoOf(error) === "ENOENT" };
+  }
 }

@@ -14,6 +14,8 @@ export interface TimerContext {
   readonly home: string;
   /** The service's directory if it sets none. */
   readonly directory?: string | undefined;
+  /** `text` is absent if the file cannot be read. */
+  readEnvFile(path: string): { readonly isMissing: boolean; readonly text?: string | undefined };
 }
 
 export interface Replacement {
@@ -135,22 +137,44 @@ function variables(unit: Unit, context: TimerContext): Part {
   const pairs = (unit.get("Service.Environment") ?? [])
     .flatMap<string | undefined>((value) => wordsOf(value) ?? [undefined])
     .map((pair) => expanded(pair, context));
-  const files = (unit.get("Service.EnvironmentFile") ?? []).map((value) => pathOf(value, context));
-  const known = pairs.filter((pair) => pair !== undefined);
+  const files = envFilesOf(unit, context);
+  // In systemd a file overrides `Environment`, but `-e` overrides `--env-file`.
+  const replaced = files.flatMap((file) => file?.names ?? []);
+  const known = pairs
+    .filter((pair) => pair !== undefined)
+    .filter((pair) => !replaced.includes(pair.replace(/=.*/s, "")));
+  const unread = files.flatMap((file) =>
+    file && !file.names && known.length > 0 ? file.path : [],
+  );
   const hidden = known.filter(isHidden);
   return {
     words: [
       ...known.flatMap((pair) => (hidden.includes(pair) ? [] : ["-e", pair])),
-      ...files.flatMap((path) => (path === undefined ? [] : ["--env-file", path])),
+      ...files.flatMap((file) => (file === undefined ? [] : ["--env-file", file.path])),
     ],
     covered: [
       ...(pairs.includes(undefined) ? [] : ["Service.Environment"]),
       ...(files.includes(undefined) ? [] : ["Service.EnvironmentFile"]),
     ],
-    notes: hidden.map(
-      (pair) => `Add --secret ${pair.replace(/=.*/, "")}, whose value is not printed here.`,
-    ),
+    notes: [
+      ...hidden.map(
+        (pair) => `Add --secret ${pair.replace(/=.*/, "")}, whose value is not printed here.`,
+      ),
+      ...unread.map((path) => `Remove each -e whose variable is also in ${path}.`),
+    ],
   };
+}
+
+/** A file is undefined if its path is not known, and lacks `names` if it cannot be read. */
+function envFilesOf(unit: Unit, context: TimerContext) {
+  return (unit.get("Service.EnvironmentFile") ?? []).flatMap((value) => {
+    const path = pathOf(value, context);
+    if (path === undefined) return [undefined];
+    const { isMissing, text } = context.readEnvFile(path);
+    if (isMissing && value.startsWith("-")) return [];
+    const names = text?.split("\n").flatMap((line) => /^\s*(\w+)\s*=/.exec(line)?.[1] ?? []);
+    return [{ path, names }];
+  });
 }
 
 function isHidden(pair: string): boolean {

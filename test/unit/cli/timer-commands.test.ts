@@ -6,7 +6,9 @@ import { expect, test } from "vitest";
 import { isSystemdUnit, parseUnit, wordsOf } from "../../../src/calendar/systemd-unit.ts";
 import { replacementOf } from "../../../src/cli/crontab/timer-commands.ts";
 
-const context = { name: "job", node: "rabbit", home: "/home/ada" };
+const envFiles = { "/a.env": "# B=1\n A=nas\n", "/closed.env": undefined };
+const readEnvFile = (path) => ({ isMissing: !(path in envFiles), text: envFiles[path] });
+const context = { name: "job", node: "rabbit", home: "/home/ada", readEnvFile };
 const replace = (...lines) => replacementOf(parseUnit(lines.join("\r\n")), context);
 /** What a shell prints with this line. */
 const run = (line) => execFileSync("sh", ["-c", line], { encoding: "utf8", env: { TWO: "a b" } });
@@ -31,6 +33,16 @@ test("a timer and its service become one command, and the rest is named", () => 
   ]);
   expect(notes.join()).toMatch(/--secret TOKEN.*ConditionACPower, User\./);
   expect(notes.join()).not.toContain("hush");
+});
+
+test("an env file overrides Environment, as in systemd, and an optional one may be missing", () => {
+  const service = "[Service]\nExecStart=true\nEnvironment=A=1 B=2";
+  const { commands } = replace(service, "EnvironmentFile=/a.env\nEnvironmentFile=-/gone.env");
+  expect(commands[0]).toContain(" -e 'B=2' --env-file /a.env -- ");
+  expect(commands[0]).not.toContain("A=1");
+  const closed = replace(service, "EnvironmentFile=-/closed.env");
+  expect(closed.commands[0]).toContain("--env-file /closed.env");
+  expect(closed.notes.join()).toContain("/closed.env");
 });
 
 test.each([
