@@ -19,7 +19,7 @@ const text = fc.string({ unit: fc.constantFrom(...units) });
 const spelled = fc.oneof(
   fc
     .stringMatching(/^(?:[a=#$\\][a=#$'"\\]*(?: a)?)?$/)
-    .filter((value) => !/^\$'|="|\$[a$]|\\\$/.test(value))
+    .filter((value) => !/^\$'|="|\$[a$]|\\[$ ]/.test(value))
     .map((value) => [value, value]),
   text.map((each) => each.replaceAll("'", "")).map((value) => [value, `'${value}'`]),
   text.map((value) => [value, `"${value.replaceAll(/["\\$`]/g, "\\$&")}"`]),
@@ -71,6 +71,7 @@ test.each([
   ["A= # note", ""],
   ["A=O'Brien # it's a name", "O'Brien"],
   ['A=-x "y" # a "note"', '-x "y"'],
+  ["A=Server=db;User=ada;", "Server=db;User=ada;"],
   ["A=C:\\data\\\nB=1", "C:\\data\\"],
 ])("%j gives %j", (lines, value) => {
   expect(parse(lines)["A"]).toBe(value);
@@ -89,6 +90,9 @@ test.each([
   "B=`hunter2`",
   "B=“hunter2”",
   "export B=hunter2 C=1",
+  "B=/hunter2\\ photos",
+  "B=hunter2; export B",
+  "B=hunter2;",
   'B={"key": "hunter2 #1"}',
   "B=--title='hunter2 #1'",
   "B=$'hunter2\\n'",
@@ -169,6 +173,7 @@ test.each([
   ["API_KEY=hunter2\nMY_TOKEN=x$API_KEY\nA=s://u:$MY_TOKEN@db", "u:xhunter2@db"],
   ["URL=s://u:hunter2@db\nA=$URL/test", "u:hunter2@db/test"],
   ["API_KEY=\nA=x$API_KEY", "x"],
+  ['SSH_KEY=/home/ada/.ssh/id\nA="ssh -i $SSH_KEY"', "ssh -i /home/ada/.ssh/id"],
 ])("a hidden value may go where it stays hidden: %j", (lines, value) => {
   expect(parse(lines)["A"]).toContain(value);
 });

@@ -2,6 +2,7 @@
 // dotenv libraries disagree about the rest, so it is refused.
 
 import { limits } from "../../core/limits.ts";
+import { isPath } from "../../core/task-type/hidden-values.ts";
 import { isSecretName, maskValue } from "../../core/task-type/mask.ts";
 
 /** `message` follows "line 3 of FILE", and must not quote any part of a value. */
@@ -45,12 +46,16 @@ export function createScope(): Scope {
   };
 }
 
-/** Keeps the characters that end a URL's password, because masking stops at them. */
+/**
+ * Keeps the characters that end a URL's password, because masking stops at them. The absolute path
+ * of a key is no secret.
+ */
 function markHidden(name: string, value: string): string {
-  return isSecretName(name) ? value.replaceAll(/[^\s/@]/g, hiddenMark) : value;
+  if (!isSecretName(name) || (value.startsWith("/") && isPath(value))) return value;
+  return value.replaceAll(/[^\s/@]/g, hiddenMark);
 }
 
-const asText = "If it is plain text, put the value in single quotes";
+const asText = "If it is plain text, write the exact value in single quotes";
 const inCommand = "set the variable in the task's command";
 const unsetMessage = `refers to a variable that no earlier line sets. ${asText}. To use the node's $HOME or $PATH, ${inCommand}, as in 'export PATH=$PATH:$HOME/bin; …'`;
 const exposedMessage = `copies a hidden value into a variable that everyone can see; add SECRET to this variable's name, or ${inCommand}`;
@@ -113,6 +118,9 @@ function assertUnambiguous({ text, quotes }: WrittenValue, refuse: Refuse): void
   if (quotes === "double" && /^[a-z]:\\[nr]/i.test(text)) refuse(backslashMessage);
   if (quotes === "none" && text.includes("\\$"))
     refuse("has a backslash before $; write the exact value in single quotes");
+  // A list such as `a=1;b=2;` is no shell code.
+  if (quotes === "none" && /\\ |^[^=;]*;\s*(?:export\b|$)/.test(text))
+    refuse("has a backslash before a space, or a ; that ends a command; quote the exact value");
   if (homeDirectory.test(text))
     refuse(
       `has a ~, which is not expanded. ${asText}. For a home directory, write its full path, or ${inCommand}`,

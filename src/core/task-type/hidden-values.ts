@@ -55,7 +55,7 @@ function isUnlikely(value: string): boolean {
 const plainWord = /^(?:.{0,4}|(?:[A-Z]?[a-z]*|[A-Z]+)\d{0,8})$/;
 
 /** A key in base64 has slashes too, and one in 64 begins with one. */
-function isPath(value: string): boolean {
+export function isPath(value: string): boolean {
   if (/^(?:~|\.{1,2})?\//.test(value)) return !isRandomBase64(value);
   const isLikePath = value.includes("/") || /\.[a-z]{2,7}$/.test(value);
   return isLikePath && value.split(/[/._:-]/).every((part) => plainWord.test(part));
