@@ -19,9 +19,10 @@ const secretHint = /key|token|secret|cred|jwt|bearer|cookie|auth|pwd|pass/;
 
 /**
  * The password in a URL such as `postgres://user:password@host/`. The pattern omits the scheme,
- * because matching it would take quadratic time on a long value.
+ * because matching it would take quadratic time on a long value. People paste base64 without
+ * escaping its slashes, but digits before a slash are a port.
  */
-const addressPassword = /(:\/\/[^\s/:@]*:)[^\s/@]+@/g;
+const addressPassword = /(:\/\/[^\s/:@]*:)(?:[^\s/@]+|(?!\d+\/)[A-Za-z\d+/=]+)@/g;
 
 /**
  * Masks an environment for display: values with secret-looking names, and passwords in URLs, become

@@ -53,3 +53,10 @@ describe("maskSecrets", () => {
     expect(maskSecrets(environment)).toEqual(environment);
   });
 });
+
+it.each([
+  ["postgres://ada:Xq7/k9Lm+2pRw4TbN=@db/app", "postgres://ada:***@db/app"],
+  ["https://host:8443/users/ada@lab", "https://host:8443/users/ada@lab"],
+])("a URL's password may have the slashes of base64: %s", (url, shown) => {
+  expect(maskSecrets({ URL: url })).toEqual({ URL: shown });
+});
