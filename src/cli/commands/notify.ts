@@ -84,5 +84,5 @@ async function list(client: Client, isJson: boolean): Promise<void> {
 function describePause({ name, error, pausedUntil }: ChannelView): string {
   if (pausedUntil === undefined) return "";
   const pause = harmless(`${name} is paused until ${pausedUntil}: ${error}`);
-  return `${pause}\nOnce that is corrected, \`blanket notify test ${harmless(name)}\` ends the pause.\n`;
+  return `${pause}\nCorrect the config and restart the node, or correct the receiver and run \`blanket notify test ${harmless(name)}\`.\n`;
 }
