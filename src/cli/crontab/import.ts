@@ -334,6 +334,9 @@ function advise(results: Results, unmatched: readonly Existing[], flags: Flags):
     say(`No line clearly matches ${one.name}, so no job takes over ${belongings(one)}.`);
   if (flags.prune) {
     for (const name of stale) say(`${name} ${flags["dry-run"] ? "would be" : "was"} removed`);
+    for (const [file, { errors }] of results)
+      if (errors.length > 0)
+        say(harmless(`${file} has errors, so --prune may have left some jobs.`));
   } else if (stale.length > 0) {
     const prune = flags.to === undefined ? "pass --prune or " : "";
     const advice = `to remove them, ${prune}run \`blanket schedule rm ${stale.join(" ")}\``;
