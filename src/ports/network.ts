@@ -35,7 +35,6 @@ export type BulkHandler = (
 
 /** Reported by `/ops/status/` and the metrics. */
 export interface NetworkStatus {
-  readonly addresses: readonly string[];
   readonly connected: readonly NodeId[];
   /** For each seed, the node that last responded at its addresses; null if none has. */
   readonly seeds: readonly (NodeId | null)[];

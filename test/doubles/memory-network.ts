@@ -204,7 +204,6 @@ export function createMemoryNetworks(
         return { head: structuredClone(answer.head), body: passed(answer.body, over, unread) };
       },
       status: () => ({
-        addresses: [self.address],
         connected: [...self.wires.keys()],
         seeds: [...self.targets.values()]
           .filter(({ peer }) => peer === undefined)

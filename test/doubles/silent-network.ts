@@ -17,7 +17,6 @@ export function createSilentNetwork(): Network {
     broadcast: () => undefined,
     request: () => Promise.reject(new Error("nobody is there")),
     status: () => ({
-      addresses: [],
       connected: [],
       seeds: [],
       refusedFrames: 0,

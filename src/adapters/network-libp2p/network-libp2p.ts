@@ -102,17 +102,12 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
         publishing = broadcast({ ...deps, refusals }, parts, members, message);
     },
     request: (...request) => ask(parts, ...request),
-    status: () => statusOf(options, refusals, parts),
+    status: () => statusOf(refusals, parts),
   };
 }
 
-function statusOf(
-  options: Libp2pOptions,
-  refusals: Refusals,
-  parts: Parts | undefined,
-): NetworkStatus {
+function statusOf(refusals: Refusals, parts: Parts | undefined): NetworkStatus {
   return {
-    addresses: addressesOf(options, parts),
     connected: parts?.links.peers() ?? [],
     seeds: parts?.dialer.seeds() ?? [],
     ...refusals.counts(),

@@ -69,7 +69,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     problems: problemsOf(deps),
     store: ports.store.status(),
     runner,
-    network: ports.network.status(),
+    network: { addresses: ports.network.addresses(), ...ports.network.status() },
     queues: {
       open: replica.rows.bucket("open").length,
       waiting: picker.waiting(),

@@ -41,7 +41,7 @@ export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   readonly problems: readonly string[];
   readonly store: StoreStatus;
   readonly runner: RunnerStatus;
-  readonly network: NetworkStatus;
+  readonly network: NetworkStatus & { readonly addresses: readonly string[] };
   readonly queues: { readonly open: number; readonly waiting: number; readonly running: number };
   readonly tasks: Readonly<Partial<Record<TaskState, number>>>;
   /** Disk space taken by this node's archived tasks. */

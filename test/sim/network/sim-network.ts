@@ -182,7 +182,6 @@ function portOf(state: State, station: Station, address: () => string): Network 
     },
     request: (to, head, signal) => requestBulk(state.deps, station, to, head, signal),
     status: () => ({
-      addresses: [address()],
       connected: [...station.ends.keys()],
       seeds: [...station.seeks].filter(({ isSeed }) => isSeed).map(({ peer }) => peer ?? null),
       refusedFrames: 0,
