@@ -61,6 +61,19 @@ export function refused(advice: string, unless?: Substitute): Meaning {
   return { refusal: { advice, ...(unless && { unless }) } };
 }
 
+/** `text` is the whole option, as it is shown to the user. */
+export type Reader = (value: string, text: string) => Meaning;
+
+export const nothing: Reader = () => ({});
+export const passed: Reader = (_value, text) => ({ ofSite: text, passedAs: "words" });
+/** The driver controls such an option, or does not allow it. */
+export const dropped: Reader = (_value, text) => ({ ofSite: text });
+
+/** One table entry for each of the words in `names`. */
+export function each<T>(names: string, entry: T): Record<string, T> {
+  return Object.fromEntries(names.split(/\s+/).map((name) => [name, entry]));
+}
+
 /** The options that all three systems have. */
 export const refusals = {
   dependency: refused(

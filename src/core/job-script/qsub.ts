@@ -2,23 +2,26 @@
 
 import {
   type Amount,
+  dropped,
+  each,
   InvalidOption,
   invalidValue,
   type Meaning,
+  nothing,
   type Option,
+  passed,
   quoted,
   readArray,
   readBytes,
   readClockTime,
   readCount,
   readDirectory,
+  type Reader,
   readVariables,
   refusals,
   refused,
   type Request,
 } from "./option.ts";
-
-type Reader = (value: string, text: string) => Meaning;
 
 interface Rule {
   readonly values: number;
@@ -29,13 +32,8 @@ interface Rule {
 
 type Rules = Readonly<Record<string, Rule>>;
 
-const nothing: Reader = () => ({});
-const passed: Reader = (_value, text) => ({ ofSite: text, passedAs: "words" });
-/** The driver controls these, or does not allow them. */
-const dropped: Reader = (_value, text) => ({ ofSite: text });
-
 function all(names: string, values: number, read: Reader): Rules {
-  return Object.fromEntries(names.split(" ").map((name) => [name, { values, read }]));
+  return each(names, { values, read });
 }
 
 function listOf(readers: Readonly<Record<string, Reader>>): Rule {
@@ -45,10 +43,6 @@ function listOf(readers: Readonly<Record<string, Reader>>): Rule {
     return (reader ?? passed)(value, text);
   }
   return { values: 1, read, isList: true };
-}
-
-function each(names: string, read: Reader): Record<string, Reader> {
-  return Object.fromEntries(names.split(" ").map((name) => [name, read]));
 }
 
 const time: Reader = (value) => ({ request: { seconds: readClockTime(value) } });

@@ -3,27 +3,25 @@
 import { didYouMean } from "../did-you-mean.ts";
 import {
   type Amount,
+  dropped,
+  each,
   InvalidOption,
   invalidValue,
   type Meaning,
+  nothing,
   type Option,
+  passed,
   quoted,
   readArray,
   readBytes,
   readCount,
   readDirectory,
+  type Reader,
   readVariables,
   refusals,
   refused,
   secondsOf,
 } from "./option.ts";
-
-type Reader = (value: string, word: string) => Meaning;
-
-const nothing: Reader = () => ({});
-const passed: Reader = (_value, word) => ({ ofSite: word, passedAs: "words" });
-/** The driver controls these. */
-const dropped: Reader = (_value, word) => ({ ofSite: word });
 
 function counting(name: "cpus" | "tasks", per: Amount["per"]): Reader {
   return (value) => ({ request: { [name]: { count: readCount(value), per } } });
@@ -90,10 +88,6 @@ function readExport(value: string, word: string): Meaning {
   return list.length === 0 ? {} : readVariables(list.join());
 }
 
-function all(names: string, reader: Reader): Record<string, Reader> {
-  return Object.fromEntries(names.split(/\s+/).map((name) => [name, reader]));
-}
-
 const withValue: Readonly<Record<string, Reader>> = {
   "job-name": (name) => ({ request: { name } }),
   time: readTime,
@@ -102,7 +96,7 @@ const withValue: Readonly<Record<string, Reader>> = {
   // Of `MIN-MAX`, the least will do.
   nodes: (value) => ({ request: { nodes: readCount(value.replace(/-\d+$/, "")) } }),
   ntasks: counting("tasks", "job"),
-  ...all("ntasks-per-node tasks-per-node", counting("tasks", "node")),
+  ...each("ntasks-per-node tasks-per-node", counting("tasks", "node")),
   "cpus-per-task": counting("cpus", "task"),
   "cpus-per-gpu": counting("cpus", "gpu"),
   mincpus: counting("cpus", "node"),
@@ -111,11 +105,11 @@ const withValue: Readonly<Record<string, Reader>> = {
   "mem-per-gpu": memory("gpu"),
   gres: readGres,
   gpus: gpus("job"),
-  ...all("gpus-per-node gpus-per-socket", gpus("node")),
+  ...each("gpus-per-node gpus-per-socket", gpus("node")),
   "gpus-per-task": gpus("task"),
   partition: (_value, word) => ({ ofSite: word, passedAs: "queue" }),
   account: (_value, word) => ({ ofSite: word, passedAs: "account" }),
-  ...all("chdir workdir", readDirectory),
+  ...each("chdir workdir", readDirectory),
   dependency: () => refusals.dependency,
   begin: () => refusals.begin,
   deadline: () => refusals.deadline,
@@ -124,11 +118,13 @@ const withValue: Readonly<Record<string, Reader>> = {
     ...passed(value, word),
     ...refused("asks for resources; write --gres and --cpus-per-task in its place"),
   }),
-  ...all("container container-image", () => refused("asks for a container; pass --image", "image")),
+  ...each("container container-image", () =>
+    refused("asks for a container; pass --image", "image"),
+  ),
   "export-file": () => refused("reads variables; pass --env-file, and remove the line"),
-  ...all("wrap uid gid", () => refused("changes what runs, or as whom; remove the line")),
-  ...all("output error open-mode cluster clusters", dropped),
-  ...all(
+  ...each("wrap uid gid", () => refused("changes what runs, or as whom; remove the line")),
+  ...each("output error open-mode cluster clusters", dropped),
+  ...each(
     `acctg-freq batch bb bbf cluster-constraint comment constraint container-id core-spec
     cores-per-socket cpu-freq delay-boot distribution exclude extra extra-node-info gpu-bind
     gpu-freq gres-flags hint kill-on-invalid-dep licenses mail-type mail-user mcs-label mem-bind
@@ -143,9 +139,9 @@ const withValue: Readonly<Record<string, Reader>> = {
 const switches: Readonly<Record<string, Reader>> = {
   hold: () => refusals.hold,
   "test-only": () => refused("submits nothing; pass --dry-run, and remove the line"),
-  ...all("no-requeue ignore-pbs parsable quiet verbose", nothing),
-  ...all("requeue wait", dropped),
-  ...all(
+  ...each("no-requeue ignore-pbs parsable quiet verbose", nothing),
+  ...each("requeue wait", dropped),
+  ...each(
     `contiguous exclusive get-user-env nice no-kill oom-kill-step overcommit oversubscribe propagate
     reboot resv-ports share spread-job stepmgr use-min-nodes`,
     passed,
