@@ -1,6 +1,7 @@
 import Type, { type Static } from "typebox";
 
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { quoted } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import {
   describeBadPoolName,
@@ -12,7 +13,6 @@ import {
   rateAdvice,
 } from "../../core/spec/pool-rule.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
-import { quoted } from "./messages.ts";
 
 type Note = (key: string, message: string) => void;
 

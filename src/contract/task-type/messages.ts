@@ -96,8 +96,3 @@ export function withPairAdvice(
     return { ...problem, message };
   });
 }
-
-/** A value from the file, short enough for a message. */
-export function quoted(text: string): string {
-  return JSON.stringify(text.slice(0, limits.valueCharactersMax));
-}

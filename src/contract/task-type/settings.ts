@@ -1,6 +1,7 @@
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { outputPatternProblem } from "../../core/input/output-patterns.ts";
+import { quoted } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { readGpuKeys } from "../../core/resources/gpu-options.ts";
 import { readResources } from "../../core/resources/parse-resources.ts";
@@ -15,7 +16,6 @@ import { fromNotifyTable, readNotify } from "../schema/notify.ts";
 import { readRetention } from "../schema/retention.ts";
 import { readConcurrency } from "./concurrency.ts";
 import { readDriver } from "./drivers/keys.ts";
-import { quoted } from "./messages.ts";
 import { typeDefaults, type TaskTypeDocument } from "./schema.ts";
 import { readVariables, type Note } from "./variables.ts";
 

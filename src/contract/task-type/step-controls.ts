@@ -1,9 +1,9 @@
+import { quoted } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { placeholdersIn, type StepControls } from "../../core/task-type/step-controls.ts";
 import type { Variable } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import { isVariableName, nameAdvice } from "../../core/task-type/variable.ts";
-import { quoted } from "./messages.ts";
 import { readValues } from "./step-items.ts";
 import type { StepTable } from "./step-schema.ts";
 import type { Note } from "./variables.ts";

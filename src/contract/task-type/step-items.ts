@@ -1,12 +1,12 @@
 import { BlanketError } from "../../core/errors.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
 import { outputPatternProblem } from "../../core/input/output-patterns.ts";
+import { quoted } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import type { Axis, InlineItems, StepItems } from "../../core/spec/array.ts";
 import { isPackSize, packSizes } from "../../core/spec/pack.ts";
 import type { Step } from "../../core/task-type/task-type.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
-import { quoted } from "./messages.ts";
 import { eachForms, type StepTable } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
 

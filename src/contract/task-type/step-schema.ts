@@ -3,6 +3,7 @@ import { Compile } from "typebox/compile";
 
 import { durationAdvice } from "../../core/duration.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
+import { quoted } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { stepConditions } from "../../core/spec/dependency.ts";
 import { packSizes } from "../../core/spec/pack.ts";
@@ -11,7 +12,7 @@ import { relax } from "../schema/relax.ts";
 import { schemaProblems, type KeyWords } from "../schema/schema-problems.ts";
 import { driverKeys } from "./drivers/keys.ts";
 import { gpuKeys } from "./gpu-keys.ts";
-import { quoted, taskTypeWords } from "./messages.ts";
+import { taskTypeWords } from "./messages.ts";
 import { duration, taskTypeSchema } from "./schema.ts";
 import { adviseOnKey, keyMeant, type StepOptionKey } from "./spellings.ts";
 

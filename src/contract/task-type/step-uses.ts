@@ -1,8 +1,8 @@
 import { outputPatternProblem } from "../../core/input/output-patterns.ts";
+import { quoted } from "../../core/input/text.ts";
 import type { Uses } from "../../core/task-type/step-controls.ts";
 import type { Variable } from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
-import { quoted } from "./messages.ts";
 import { eachSourceOf } from "./step-items.ts";
 import type { StepTable } from "./step-schema.ts";
 import type { Note } from "./variables.ts";

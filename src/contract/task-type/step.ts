@@ -3,6 +3,7 @@
 import { batchDriverNames } from "../../core/driver/choice.ts";
 import { ruleShortfall } from "../../core/gang/pool.ts";
 import { usedPaths } from "../../core/group/uses.ts";
+import { quoted } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { packConflict } from "../../core/pack/refusals.ts";
 import { pickGpuOptions } from "../../core/resources/gpu-options.ts";
@@ -26,7 +27,6 @@ import { readCleanup } from "./cleanup.ts";
 import { readCommand } from "./command.ts";
 import { checkPer } from "./concurrency.ts";
 import { checkDriverKeys, readDriver } from "./drivers/keys.ts";
-import { quoted } from "./messages.ts";
 import type { TaskTypeDocument } from "./schema.ts";
 import { checkExposure } from "./secrets.ts";
 import { checkMemoryGrowth, readSettings, type Settings } from "./settings.ts";

@@ -3,9 +3,9 @@ import { mayBeTable } from "../../core/group/item-file.ts";
 // Reads the `[steps]` of a type file as a whole. @see docs/task-type-keys.md#steps
 import { variablePrefix } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
+import { quoted } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskType, TypeProblem, Variable } from "../../core/task-type/task-type.ts";
-import { quoted } from "./messages.ts";
 import type { TaskTypeDocument } from "./schema.ts";
 import { checkSecrets } from "./secrets.ts";
 import type { Settings } from "./settings.ts";

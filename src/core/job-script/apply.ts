@@ -9,6 +9,7 @@ import { amountOf, millicoresPerCpu } from "../resources/resources.ts";
 import type { Submission } from "../spec/submission.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { maskValue } from "../task-type/mask.ts";
+import { withoutUndefined } from "../without-undefined.ts";
 import { assertRunsAlone } from "./commands.ts";
 import { prefixOf } from "./find.ts";
 import { assertLayoutChosen, isParallel, layoutOf, resourceNames, resourcesOf } from "./layout.ts";
@@ -197,9 +198,4 @@ function warningsOf(given: Given, script: JobScript, kept: readonly PlacedOption
     ...(parts.length > 0 ? [`${prefix} options that are not followed: ${parts.join(", ")}`] : []),
     ...(ignoredLines.length > 0 ? [`${prefix} in ${lines} is not followed, because ${why}`] : []),
   ];
-}
-
-function withoutUndefined<T extends object>(fields: T) {
-  const entries = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(entries) as { [Name in keyof T]: Exclude<T[Name], undefined> };
 }

@@ -1,6 +1,7 @@
 // Tells cheaply whether a command may run a job script. Every submission loads this.
 
 import { splitScript } from "../task-type/command-words.ts";
+import { unquoted } from "../task-type/shell-document.ts";
 
 export const prefixOf = { slurm: "#SBATCH", pbs: "#PBS", sge: "#$" } as const;
 
@@ -41,8 +42,4 @@ export function scriptsRunBy(command: string): readonly ScriptPath[] {
 
 function below(directory: string, path: string): string {
   return /^[/~]/.test(path) ? path : directory + path;
-}
-
-function unquoted(word: string): string {
-  return word.replaceAll(/"([^"]*)"|'([^']*)'|\\(.)/g, "$1$2$3");
 }

@@ -2,6 +2,7 @@
 
 import { BlanketError } from "../errors.ts";
 import { paddingMistake, parseRanges } from "../group/inline-items.ts";
+import { quoted } from "../input/text.ts";
 import { limits } from "../limits.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { isVariableName } from "../task-type/variable.ts";
@@ -151,8 +152,4 @@ export function readVariables(list: string): Meaning {
 export function invalidValue(text: string, expected: string): InvalidOption {
   const why = text.includes("$") ? ", and variables are not expanded in such a line" : "";
   return new InvalidOption(`has ${quoted(text)}, which is not ${expected}${why}`);
-}
-
-export function quoted(text: string): string {
-  return JSON.stringify(text.slice(0, limits.valueCharactersMax));
 }

@@ -1,5 +1,6 @@
 // The options of qsub(1), in TORQUE and OpenPBS, and in Grid Engine.
 
+import { quoted } from "../input/text.ts";
 import {
   type Amount,
   dropped,
@@ -10,7 +11,6 @@ import {
   nothing,
   type Option,
   passed,
-  quoted,
   readArray,
   readBytes,
   readClockTime,

@@ -1,6 +1,7 @@
 // The options of sbatch(1).
 
 import { didYouMean } from "../did-you-mean.ts";
+import { quoted } from "../input/text.ts";
 import {
   type Amount,
   dropped,
@@ -11,7 +12,6 @@ import {
   nothing,
   type Option,
   passed,
-  quoted,
   readArray,
   readBytes,
   readCount,

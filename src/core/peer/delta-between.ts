@@ -2,6 +2,7 @@ import { sameData } from "../compare.ts";
 import { epochOf } from "../record/chain.ts";
 import { extensionFields } from "../record/extension-fields.ts";
 import type { TaskRecord } from "../record/record.ts";
+import { withoutUndefined } from "../without-undefined.ts";
 import type { Delta } from "./delta.ts";
 
 /** An incremental update, for nodes that already have the task's record. */
@@ -58,11 +59,4 @@ type Facts<T> = Readonly<Record<number, T>>;
 function newFacts<T>(before: Facts<T>, after: Facts<T>): Facts<T> | undefined {
   const entries = Object.entries(after).filter(([n, fact]) => !sameData(before[Number(n)], fact));
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
-}
-
-type Present<T> = { readonly [K in keyof T]?: Exclude<T[K], undefined> };
-
-function withoutUndefined<T extends object>(parts: T): Present<T> {
-  const entries = Object.entries(parts).filter(([, part]) => part !== undefined);
-  return Object.fromEntries(entries) as Present<T>;
 }

@@ -27,7 +27,7 @@ export function readDelimiter(
   const end = wordFrom + written.length;
   // The word must end here. A quote or substitution that the pattern left over is ambiguous.
   if (!/^[\s;&|<>()]?$/.test(text.slice(end, end + 1))) return undefined;
-  const delimiter = written.replace(/'([^']*)'|"([^"]*)"|\\(.)/g, "$1$2$3");
+  const delimiter = unquoted(written);
   const literal = delimiter !== written;
   if (delimiter === "") return undefined;
   return { document: { delimiter, literal, stripsTabs: dash === "-", level }, end };
@@ -74,4 +74,9 @@ function isAmbiguous(line: string, document: HereDocument): boolean {
 function isBalanced(line: string): boolean {
   const count = (character: string) => line.split(character).length;
   return count("(") === count(")") && count("{") === count("}") && count("`") % 2 === 1;
+}
+
+/** A shell word without its quotes and backslashes. Nothing is expanded. */
+export function unquoted(word: string): string {
+  return word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/g, "$1$2$3");
 }

@@ -13,7 +13,7 @@ import {
 } from "../../../core/driver/choice.ts";
 import type { DriverOptions } from "../../../core/driver/options.ts";
 import { adviseOnSize, parseSize } from "../../../core/input/size.ts";
-import { quoted } from "../messages.ts";
+import { quoted } from "../../../core/input/text.ts";
 
 const text = (description: string) => Type.Optional(Type.String({ minLength: 1, description }));
 
