@@ -1,7 +1,8 @@
 import { isAbsolute } from "node:path";
 
-import { isLoopback, showPeerAddress, type PeerAddress } from "../contract/config/peer-address.ts";
+import { showPeerAddress, type PeerAddress } from "../contract/config/peer-address.ts";
 import { BlanketError } from "../core/errors.ts";
+import { isLoopback } from "../core/membership/addresses.ts";
 import { findConfigFile } from "./find-config-file.ts";
 import { commandPlaces } from "./places.ts";
 import type { ConfigText } from "./read-config-file.ts";

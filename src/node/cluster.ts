@@ -11,7 +11,6 @@ import {
 import type { NodeConfig } from "../contract/config/config.ts";
 import { formatJoinToken } from "../contract/config/join-token.ts";
 import {
-  isLoopback,
   isLoopbackAddress,
   peerAddressOf,
   reachableAddresses,
@@ -21,6 +20,7 @@ import { BlanketError } from "../core/errors.ts";
 import type { NodeAddresses } from "../core/gang/hosts.ts";
 import { hexOf } from "../core/ids.ts";
 import { limits } from "../core/limits.ts";
+import { isLoopback } from "../core/membership/addresses.ts";
 import type { TableName } from "../core/store/tables.ts";
 import type { Log } from "../ports/log.ts";
 import type { Store, StoreOperation } from "../ports/store.ts";

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { isIPv6 } from "node:net";
 
-import { isLoopback } from "../../contract/config/peer-address.ts";
+import { isLoopback } from "../../core/membership/addresses.ts";
 
 export interface Origin {
   readonly address: string;

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 
-import { isLoopback } from "../../contract/config/peer-address.ts";
+import { isLoopback } from "../../core/membership/addresses.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 /** Returns the IP addresses at which another machine may be. An unknown name has none. */

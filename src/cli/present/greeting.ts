@@ -1,11 +1,11 @@
 import { defaultUrl } from "../../client/base-url.ts";
 import type { NodeGreeting } from "../../contract/config/config.ts";
 import {
-  isLoopback,
   peerAddressOf,
   reachableAddresses,
   showPeerAddress,
 } from "../../contract/config/peer-address.ts";
+import { isLoopback } from "../../core/membership/addresses.ts";
 import { countText } from "../../present/count.ts";
 import type { Screen } from "./table.ts";
 import { fit } from "./width.ts";

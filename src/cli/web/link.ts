@@ -1,8 +1,8 @@
 import type { SignInLink } from "../../client/access.ts";
 import type { Client } from "../../client/client.ts";
 import { trustMachineCas } from "../../config/trusted-cas.ts";
-import { isLoopback } from "../../contract/config/peer-address.ts";
 import { linkFragment } from "../../core/access/sign-in-link.ts";
+import { isLoopback } from "../../core/membership/addresses.ts";
 import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { readScreen } from "../terminal/screen.ts";

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 
 import { localContext } from "../../client/connect/contexts.ts";
-import { isLoopback } from "../../contract/config/peer-address.ts";
+import { isLoopback } from "../../core/membership/addresses.ts";
 import { connect } from "../connect/connect.ts";
 
 export interface RunningNode {

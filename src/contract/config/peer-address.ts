@@ -1,7 +1,5 @@
 import { isLoopback } from "../../core/membership/addresses.ts";
 
-export { isLoopback };
-
 /** Where nodes reach each other, taken from a multiaddr over TCP. */
 export interface PeerAddress {
   /** An IP address without brackets, or a name. */

@@ -5,11 +5,11 @@
 import { expect, test } from "vitest";
 
 import {
-  isLoopback,
   peerAddressOf,
   reachableAddresses,
   showPeerAddress,
 } from "../../../../src/contract/config/peer-address.ts";
+import { isLoopback } from "../../../../src/core/membership/addresses.ts";
 
 test.each([
   ["/ip4/192.168.1.20/tcp/8774", "192.168.1.20:8774"],
