@@ -1,11 +1,10 @@
-import { useState } from "preact/hooks";
-
 import { bytesText } from "../../../core/bytes.ts";
 import type { DataSetView, DataVersionView } from "../../../core/data/view.ts";
 import { dataVariable, referenceText } from "../../../core/spec/data-use.ts";
 import { counted, countText } from "../../../present/count.ts";
-import { link } from "../../api/urls.ts";
+import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
+import { useToggleParameter } from "../../app/parameters.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
@@ -78,14 +77,14 @@ interface VersionsProps {
 }
 
 function Versions({ set, chosen }: VersionsProps) {
-  const [showsAll, setShowsAll] = useState(false);
+  const [showsAll, toggleAll] = useToggleParameter("show", "versions");
   const problemsOf = ({ version }: DataVersionView) =>
     set.problems.filter((problem) => problem.version === version);
   const first = set.versions.filter(
     (each, index) => index < versionsShownMax || each === chosen || problemsOf(each).length > 0,
   );
   const toggle = first.length < set.versions.length && (
-    <button type="button" class="button quiet" onClick={() => setShowsAll(!showsAll)}>
+    <button type="button" class="button quiet" onClick={toggleAll}>
       {showsAll ? "Show fewer" : `Show all ${countText(set.versions.length)}`}
     </button>
   );
@@ -111,7 +110,9 @@ function Versions({ set, chosen }: VersionsProps) {
                 <div>
                   <a
                     class="truncate"
-                    href={link("data", set.name, `${each.version}`)}
+                    href={withQuery(link("data", set.name, `${each.version}`), {
+                      show: showsAll ? "versions" : undefined,
+                    })}
                     aria-current={each === chosen ? "true" : undefined}
                   >
                     @{each.version}

@@ -1,5 +1,3 @@
-import { useState } from "preact/hooks";
-
 import { endpoint } from "../../../client/api/endpoint.ts";
 import { bytesText } from "../../../core/bytes.ts";
 import { type DataFile, isDirectory } from "../../../core/data/manifest.ts";
@@ -8,6 +6,7 @@ import { shownName } from "../../../core/file-name.ts";
 import { referenceText } from "../../../core/spec/data-use.ts";
 import { countText } from "../../../present/count.ts";
 import { useQuery } from "../../api/use-query.ts";
+import { useNumberParameter, useParameter, useParameterChange } from "../../app/parameters.ts";
 import { verbatim } from "../../task-form/field.tsx";
 import { Card } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
@@ -17,7 +16,9 @@ const pageFiles = 50;
 
 export function DataFiles({ version }: { readonly version: DataVersionView }) {
   const name = referenceText(version);
-  const [{ prefix, offset }, setPlace] = useState({ prefix: "", offset: 0 });
+  const [prefix] = useParameter("prefix");
+  const [offset, setOffset] = useNumberParameter("offset", 0);
+  const change = useParameterChange();
   // The files of a version never change.
   const query = useQuery(
     "GET /data/:name/files",
@@ -31,7 +32,7 @@ export function DataFiles({ version }: { readonly version: DataVersionView }) {
       aria-label="Filter the files by the start of their path"
       placeholder="Path starts with"
       value={prefix}
-      onInput={(event) => setPlace({ prefix: event.currentTarget.value, offset: 0 })}
+      onInput={(event) => change({ prefix: event.currentTarget.value, offset: undefined })}
     />
   );
   return (
@@ -46,7 +47,7 @@ export function DataFiles({ version }: { readonly version: DataVersionView }) {
                 ))}
               </tbody>
             </table>
-            <Pager offset={offset} total={total} go={(to) => setPlace({ prefix, offset: to })} />
+            <Pager offset={offset} total={total} go={setOffset} />
           </>
         )}
       </Loaded>

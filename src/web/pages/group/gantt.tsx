@@ -1,11 +1,11 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
 
 import type { StepView } from "../../../core/group/view.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { link } from "../../api/urls.ts";
 import { onTask, useQuery } from "../../api/use-query.ts";
+import { useNumberParameter, useToggleParameter } from "../../app/parameters.ts";
 import { iconOf, stateText, toneOf } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card } from "../../ui/page.tsx";
@@ -79,7 +79,7 @@ interface StepProps {
 }
 
 function StepRows({ run, step, axis }: StepProps) {
-  const [isOpen, setOpen] = useState(false);
+  const [isOpen, toggle] = useToggleParameter("open", step.name);
   const { name, task, counts } = step;
   return (
     <>
@@ -93,7 +93,7 @@ function StepRows({ run, step, axis }: StepProps) {
             class="tag gantt-fold"
             aria-label={`${counts.total} members of ${name}`}
             aria-expanded={isOpen}
-            onClick={() => setOpen(!isOpen)}
+            onClick={toggle}
           >
             {counts.total}
             <Icon name="chevron" />
@@ -106,7 +106,7 @@ function StepRows({ run, step, axis }: StepProps) {
 }
 
 function MemberRows({ run, step, axis }: StepProps) {
-  const [offset, setOffset] = useState(0);
+  const [offset, setOffset] = useNumberParameter(`offset.${step.name}`, 0);
   const filter = { parent: run, step: step.name, retried: false, limit: membersPerPage, offset };
   const query = useQuery("GET /task/", filter, { on: onTask(run), keepsPrevious: true });
   const total = step.counts?.total ?? 0;

@@ -7,6 +7,7 @@ import type { GroupCounts } from "../../../core/task/group-view.ts";
 import { countText } from "../../../present/count.ts";
 import { api } from "../../api/request.ts";
 import { useLoader } from "../../api/use-query.ts";
+import { useNumberParameter, useParameter, useToggleParameter } from "../../app/parameters.ts";
 import { StateBadge, stateText } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Loaded } from "../../ui/states.tsx";
@@ -43,10 +44,11 @@ async function loadMembers({ group: id, step }: ResultsProps, signal: AbortSigna
 export function Results(props: ResultsProps) {
   const { group, step, counts, isPacked } = props;
   const isLive = counts.total <= liveMembersMax;
-  const [requests, setRequests] = useState(0);
-  const isWanted = isLive || requests > 0;
+  const [isAsked, ask] = useToggleParameter("show", "results");
+  const [reloads, setReloads] = useState(0);
+  const isWanted = isLive || isAsked;
   const query = useLoader(
-    isWanted ? JSON.stringify([group, step, requests]) : undefined,
+    isWanted ? JSON.stringify([group, step, reloads]) : undefined,
     (signal) => loadMembers(props, signal),
     { everyMs: isLive ? 30_000 : Infinity },
   );
@@ -60,7 +62,11 @@ export function Results(props: ResultsProps) {
       <div class="row">
         <h2>Results</h2>
         {!isLive && (
-          <button type="button" class="button" onClick={() => setRequests(requests + 1)}>
+          <button
+            type="button"
+            class="button"
+            onClick={isAsked ? () => setReloads(reloads + 1) : ask}
+          >
             {isWanted ? "Reload" : "Load"} results
           </button>
         )}
@@ -97,26 +103,34 @@ function tableOf(members: readonly MemberView[]) {
   };
 }
 
+/** Reads `loss` or `-loss`. An unknown heading sorts by member. */
+function orderOf(sort: string, headings: readonly string[]): Order {
+  if (headings.includes(sort)) return { heading: sort, isDescending: false };
+  const reversed = headings.find((heading) => `-${heading}` === sort);
+  return { heading: reversed ?? "Member", isDescending: reversed !== undefined };
+}
+
 function ResultTable(props: {
   readonly members: readonly MemberView[];
   readonly isPacked: boolean;
 }) {
   const { members, isPacked } = props;
-  const [order, setOrder] = useState<Order>({ heading: "Member", isDescending: false });
-  const [shown, setShown] = useState(pageRows);
+  const [sort, setSort] = useParameter("sort");
+  const [shown, setShown] = useNumberParameter("rows", pageRows);
   const { headings, cellsOf } = useMemo(() => tableOf(members), [members]);
+  const order = orderOf(sort, headings);
   const sorted = useMemo(() => {
     const column = headings.indexOf(order.heading);
     return sortedByCell(members, (member) => cellsOf(member)[column], order.isDescending);
-  }, [members, order]);
+  }, [members, sort]);
   return (
     <>
-      <div class="members-results-scroll">
+      <div class="members-results-scroll" data-place="results">
         <table class="table">
           <thead>
             <tr>
               {headings.map((heading) => (
-                <Heading key={heading} heading={heading} order={order} onSort={setOrder} />
+                <Heading key={heading} heading={heading} order={order} onSort={setSort} />
               ))}
             </tr>
           </thead>
@@ -144,12 +158,12 @@ function ResultTable(props: {
 function Heading(props: {
   readonly heading: string;
   readonly order: Order;
-  readonly onSort: (order: Order) => void;
+  readonly onSort: (sort: string) => void;
 }) {
   const { heading, order, onSort } = props;
   const isSorted = order.heading === heading;
   const direction = order.isDescending ? "descending" : "ascending";
-  const next = { heading, isDescending: isSorted && !order.isDescending };
+  const next = isSorted && !order.isDescending ? `-${heading}` : heading;
   return (
     <th aria-sort={isSorted ? direction : undefined}>
       <button type="button" onClick={() => onSort(next)}>

@@ -11,6 +11,7 @@ import { link } from "../../api/urls.ts";
 import { onTasks, type Query, useQuery } from "../../api/use-query.ts";
 import { useUsage } from "../../api/use-usage.ts";
 import { can } from "../../app/caller.ts";
+import { useNumberParameter } from "../../app/parameters.ts";
 import { Action } from "../../ui/action.tsx";
 import { Badge, type Tone } from "../../ui/badge.tsx";
 import { Icon, type IconName } from "../../ui/icon.tsx";
@@ -80,7 +81,7 @@ function WorkerTable(props: {
   readonly only: string | undefined;
 }) {
   const { workers, nodes, only } = props;
-  const [shown, setShown] = useState(rowsPerPage);
+  const [shown, setShown] = useNumberParameter("workers", rowsPerPage);
   // It only supplies names, so a task beyond the limit is shown by its id.
   const filter = { states: "CLAIMED,RUNNING", members: true, node: only, limit: 4 * rowsPerPage };
   const { data: running } = useQuery("GET /task/", filter, { on: onTasks });

@@ -1,7 +1,6 @@
-import { useState } from "preact/hooks";
-
 import { messageOf } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
+import { useToggleParameter } from "../../app/parameters.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { Card } from "../../ui/page.tsx";
 import { type Problem, problemsOf } from "./problems.ts";
@@ -11,15 +10,11 @@ const shownMax = 5;
 
 /** The cluster's problems, or one line if it has none. */
 export function Attention({ health }: { readonly health: LiveHealth }) {
-  const [showsAll, setShowsAll] = useState(false);
+  const [showsAll, toggleAll] = useToggleParameter("show", "problems");
   const problems = problemsOf(health);
   if (problems.length === 0) return <Calm health={health} />;
   const toggle = problems.length > shownMax && (
-    <button
-      type="button"
-      class="button quiet overview-small"
-      onClick={() => setShowsAll(!showsAll)}
-    >
+    <button type="button" class="button quiet overview-small" onClick={toggleAll}>
       {showsAll ? "Show fewer" : `Show all ${problems.length}`}
     </button>
   );

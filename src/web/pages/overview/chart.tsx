@@ -1,5 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
+import { useToggleParameter } from "../../app/parameters.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { type ChartSpec, formatPeriod, formatValue, isEmpty, type Timeline } from "./chart-data.ts";
 import { createPlot, type Hover, type Plot } from "./plot.ts";
@@ -13,7 +14,7 @@ interface ChartProps<T extends Timeline = Timeline> {
 
 /** A card with a chart, which can also be read as a table. */
 export function Chart<T extends Timeline>({ spec, stats }: ChartProps<T>) {
-  const [isTable, setTable] = useState(false);
+  const [isTable, toggleTable] = useToggleParameter("table", spec.title);
   const toggle = `Show ${spec.title.toLowerCase()} as a table`;
   return (
     <section class="card overview-chart" data-shape={spec.shape}>
@@ -38,7 +39,7 @@ export function Chart<T extends Timeline>({ spec, stats }: ChartProps<T>) {
           title={toggle}
           aria-label={toggle}
           aria-pressed={isTable}
-          onClick={() => setTable(!isTable)}
+          onClick={toggleTable}
         >
           <Icon name="list" />
         </button>

@@ -1,8 +1,9 @@
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 
 import { dayMs } from "../../../core/hours/sheet.ts";
 import type { OwnerHours } from "../../../core/hours/view.ts";
 import { useQuery } from "../../api/use-query.ts";
+import { useNumberParameter, useParameter } from "../../app/parameters.ts";
 import { Loaded } from "../../ui/states.tsx";
 import { Chart } from "./chart.tsx";
 import { dateOf, hoursData, hoursSpec, type Measure } from "./hours-data.ts";
@@ -11,8 +12,9 @@ const periods = [30, 90, 365] as const;
 
 /** With `isOptional`, it shows nothing unless there are hours. */
 export function HoursByDay({ isOptional = false }: { readonly isOptional?: boolean }) {
-  const [days, setDays] = useState<number>(periods[0]);
-  const [owner, setOwner] = useState("");
+  const [asked, setDays] = useNumberParameter("days", periods[0]);
+  const days = periods.find((each) => each === asked) ?? periods[0];
+  const [owner, setOwner] = useParameter("owner");
   const since = dateOf(Date.now() - days * dayMs);
   const query = useQuery("GET /owner/hours", { since }, { everyMs: 60_000, keepsPrevious: true });
   const names = query.data?.owners.map(({ name }) => name) ?? [];

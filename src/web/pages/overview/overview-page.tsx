@@ -6,6 +6,7 @@ import { allSlots } from "../../../present/node-limits.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
 import { can } from "../../app/caller.ts";
+import { changedQuery } from "../../app/query-string.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded, Loading } from "../../ui/states.tsx";
@@ -93,7 +94,7 @@ function Ranges({ current }: { readonly current: StatsRange }) {
       {statsRanges.map((range) => (
         <a
           key={range}
-          href={withQuery(link(), { range })}
+          href={link() + changedQuery(location.search, { range })}
           aria-current={range === current ? "true" : undefined}
         >
           {rangeLabels[range]}

@@ -1,14 +1,12 @@
-import { useLocation } from "preact-iso";
-import { useState } from "preact/hooks";
-
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { counted, countText } from "../../../present/count.ts";
 import { hasSeveralOwners } from "../../../present/owners.ts";
 import { dependsOnZone, expectedTicks, scheduledText } from "../../../present/schedule.ts";
 import { shortDuration } from "../../../present/times.ts";
-import { link, withQuery } from "../../api/urls.ts";
+import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { can, canChange } from "../../app/caller.ts";
+import { useNumberParameter, useParameter } from "../../app/parameters.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Page } from "../../ui/page.tsx";
@@ -24,18 +22,14 @@ import { Timeline } from "./timeline.tsx";
 /** More rows come on request, because a browser is slow to lay out a thousand. */
 const firstRows = 50;
 
-/** The search and the order are in the URL, so that they survive Back and a reload. */
-function useListQuery() {
-  const { query, route } = useLocation();
-  const { q = "", sort } = query;
-  const change = (fields: { readonly q?: string; readonly sort?: string }): void =>
-    route(withQuery(link("schedules"), { q, sort, ...fields }), true);
-  return { search: q, order: parseOrder(sort), change };
+function useOrder() {
+  const [sort, setSort] = useParameter("sort");
+  return [parseOrder(sort), setSort] as const;
 }
 
 export function ScheduleList() {
   const query = useQuery("GET /schedule/", {}, { on: onRuns });
-  const { search, change } = useListQuery();
+  const [search, setSearch] = useParameter("q");
   const searchBox = query.data?.length !== 0 && (
     <input
       type="search"
@@ -43,7 +37,7 @@ export function ScheduleList() {
       placeholder="Search"
       class="schedules-search"
       value={search}
-      onInput={(event) => change({ q: event.currentTarget.value })}
+      onInput={(event) => setSearch(event.currentTarget.value)}
     />
   );
   const add = can("submit") && (
@@ -84,8 +78,9 @@ export function ScheduleList() {
 }
 
 function Table({ schedules }: { readonly schedules: readonly ScheduleView[] }) {
-  const { search, order } = useListQuery();
-  const [rowsMax, setRowsMax] = useState(firstRows);
+  const [search] = useParameter("q");
+  const [order] = useOrder();
+  const [rowsMax, setRowsMax] = useNumberParameter("rows", firstRows);
   const showsOwner = hasSeveralOwners(schedules);
   const found = sorted(matching(schedules, search), order);
   if (found.length === 0)
@@ -136,13 +131,13 @@ function Heading(props: {
   readonly label: string;
   readonly class?: string;
 }) {
-  const { order, change } = useListQuery();
+  const [order, setSort] = useOrder();
   const isSorted = order.key === props.by;
   const direction = order.isDescending ? "descending" : "ascending";
   const sort = isSorted && !order.isDescending ? `-${props.by}` : props.by;
   return (
     <th class={props.class} aria-sort={isSorted ? direction : undefined}>
-      <button type="button" onClick={() => change({ sort })}>
+      <button type="button" onClick={() => setSort(sort)}>
         {props.label}
         <Icon name="chevron" />
       </button>

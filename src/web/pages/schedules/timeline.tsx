@@ -1,10 +1,9 @@
-import { useState } from "preact/hooks";
-
 import type { UpcomingTicks, UpcomingView } from "../../../core/schedule/upcoming.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
+import { useToggleParameter } from "../../app/parameters.ts";
 import { Card } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { hourMarks, spansOf } from "./timeline-layout.ts";
@@ -13,7 +12,7 @@ import { clockText, localZone, tickText } from "./times.ts";
 const rows = { folded: 8, unfolded: 200 };
 
 export function Timeline({ schedules }: { readonly schedules: readonly ScheduleView[] }) {
-  const [isUnfolded, setUnfolded] = useState(false);
+  const [isUnfolded, toggle] = useToggleParameter("show", "timeline");
   const limit = isUnfolded ? rows.unfolded : rows.folded;
   const query = useQuery(
     "GET /calendar/upcoming",
@@ -34,11 +33,7 @@ export function Timeline({ schedules }: { readonly schedules: readonly ScheduleV
                   <small>
                     The soonest {view.schedules.length} of {view.total}
                   </small>
-                  <button
-                    type="button"
-                    class="button quiet"
-                    onClick={() => setUnfolded(!isUnfolded)}
-                  >
+                  <button type="button" class="button quiet" onClick={toggle}>
                     {isUnfolded ? "Show fewer" : "Show more"}
                   </button>
                 </div>

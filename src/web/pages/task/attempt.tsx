@@ -1,19 +1,9 @@
-import { useLocation } from "preact-iso";
-
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
-import { withQuery } from "../../api/urls.ts";
+import { useParameter } from "../../app/parameters.ts";
 import { Card } from "../../ui/page.tsx";
 import { Empty } from "../../ui/states.tsx";
 import { outcomeOf } from "./timeline.ts";
-
-/** A query parameter of the page. Setting it adds no entry to the history. */
-export function useParameter(name: string) {
-  const { path, query, route } = useLocation();
-  const set = (value: string | undefined): void =>
-    route(withQuery(path, { ...query, [name]: value }), true);
-  return [query[name], set] as const;
-}
 
 /** The index that the URL names, if the page shows one item of a pack. */
 export function useItem(): number | undefined {

@@ -14,6 +14,7 @@ import { taskName } from "../../../present/task-name.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTask, useLoader, useQuery } from "../../api/use-query.ts";
 import { caller } from "../../app/caller.ts";
+import { useParameter } from "../../app/parameters.ts";
 import { GroupMeter, Meter, StateBadge } from "../../ui/badge.tsx";
 import { CopyButton } from "../../ui/copy.tsx";
 import { Card, Facts, Page, Tabs } from "../../ui/page.tsx";
@@ -101,7 +102,8 @@ function Task({ task, named }: { readonly task: TaskView; readonly named: string
   );
   const item = useItem();
   const { tabs, tab } = tabsOf(task, named, item !== undefined);
-  const tabLink = (id: string) => withQuery(link("tasks", task.id, id), { item });
+  const [attempt] = useParameter("attempt");
+  const tabLink = (id: string) => withQuery(link("tasks", task.id, id), { item, attempt });
   const group = task.parent && {
     label: parent ? taskName(parent) : "Group",
     href: link("tasks", task.parent),

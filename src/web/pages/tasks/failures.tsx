@@ -1,9 +1,8 @@
-import { useState } from "preact/hooks";
-
 import type { FailureGroup } from "../../../core/stats/failures.ts";
 import { hasFailed } from "../../../core/task/state.ts";
 import { useOwners } from "../../api/use-owners.ts";
 import { useQuery } from "../../api/use-query.ts";
+import { useToggleParameter } from "../../app/parameters.ts";
 import { Action } from "../../ui/action.tsx";
 import { StateBadge } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
@@ -45,11 +44,7 @@ export function Failures({ filter }: { readonly filter: Filter }) {
             return (
               <>
                 {shown.map((group) => (
-                  <Group
-                    key={[group.type, group.state, group.reason].join()}
-                    group={group}
-                    canRetry={canRetry}
-                  />
+                  <Group key={keyOf(group)} group={group} canRetry={canRetry} />
                 ))}
                 <p class="tasks-footer muted">
                   {tasksText(total)} failed without being retried.
@@ -64,15 +59,19 @@ export function Failures({ filter }: { readonly filter: Filter }) {
   );
 }
 
+function keyOf({ type, state, reason }: FailureGroup): string {
+  return [type, state, reason].join();
+}
+
 function Group({ group, canRetry }: { readonly group: FailureGroup; readonly canRetry: boolean }) {
-  const [isOpen, setOpen] = useState(false);
   const { type, state, reason, lastFailedAt, ids } = group;
+  const [isOpen, toggle] = useToggleParameter("open", keyOf(group));
   const retry = () =>
     changeTasks("retry", { filter: changed([], { ids: ids.join() }), selected: ids.length });
   return (
     <section class="tasks-failure" aria-label={`${type}: ${reason}`}>
       <div class="tasks-failure-head">
-        <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <button type="button" aria-expanded={isOpen} onClick={toggle}>
           <Icon name="chevron" />
           <strong class="tasks-failure-count number">{ids.length.toLocaleString("en")}</strong>
           <span class="grow">

@@ -1,7 +1,8 @@
-import { useRef, useState } from "preact/hooks";
+import { useRef } from "preact/hooks";
 
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { onTask, useLoader } from "../../api/use-query.ts";
+import { useSetParameter } from "../../app/parameters.ts";
 import type { Fold, RowWindow } from "./row-window.ts";
 import { listTasks } from "./use-rows.ts";
 
@@ -19,7 +20,7 @@ export interface Folds {
 
 /** The unfolded groups of the list, with their members. */
 export function useFolds(window: RowWindow | undefined, isHeld: boolean): Folds {
-  const [open, setOpen] = useState<readonly string[]>([]);
+  const [open, toggle] = useSetParameter("open");
   // A held list remembers the groups that have left its window, or the rows below them would move.
   const known = useRef<readonly Fold[]>([]);
   const loadedAt = (id: string) => window?.rows.findIndex((row) => row.id === id) ?? -1;
@@ -54,6 +55,6 @@ export function useFolds(window: RowWindow | undefined, isHeld: boolean): Folds 
     list: known.current,
     membersOf: (id) => data?.get(id),
     isOpen: (id) => open.includes(id),
-    toggle: (id) => setOpen(open.includes(id) ? open.filter((each) => each !== id) : [...open, id]),
+    toggle,
   };
 }

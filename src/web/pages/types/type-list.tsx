@@ -1,9 +1,8 @@
-import { useState } from "preact/hooks";
-
 import { stepNamesOf, type TaskTypeView } from "../../../core/task-type/type-view.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onNodes, useQuery } from "../../api/use-query.ts";
 import { can } from "../../app/caller.ts";
+import { useParameter } from "../../app/parameters.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
@@ -12,7 +11,7 @@ import { TypeBadge } from "./parts.tsx";
 
 export function TypeList() {
   const query = useQuery("GET /task_type/", {}, { on: onNodes });
-  const [search, setSearch] = useState("");
+  const [search, setSearch] = useParameter("q");
   const matches = ({ name, description }: TaskTypeView): boolean =>
     `${name} ${textOf(description)}`.toLowerCase().includes(search.trim().toLowerCase());
   const actions = (

@@ -1,8 +1,9 @@
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 
 import type { TaskView } from "../../../../core/task/task-view.ts";
 import type { UsageHistoryView } from "../../../../core/task/usage-view.ts";
 import { useQuery } from "../../../api/use-query.ts";
+import { useParameter } from "../../../app/parameters.ts";
 import { Empty, Loaded } from "../../../ui/states.tsx";
 import { Chart } from "../../overview/chart.tsx";
 import { chartsOf, timelineOf } from "./series.ts";
@@ -13,7 +14,8 @@ export function ChartsTab({ task }: { readonly task: TaskView }) {
 }
 
 function Charts({ attempts }: UsageHistoryView) {
-  const [only, setOnly] = useState("");
+  const [named, setOnly] = useParameter("attempt");
+  const only = attempts.some(({ attempt }) => String(attempt) === named) ? named : "";
   const shown = attempts.filter(({ attempt }) => only === "" || String(attempt) === only);
   const timeline = useMemo(() => timelineOf(shown), [attempts, only]);
   const lacking = Map.groupBy(

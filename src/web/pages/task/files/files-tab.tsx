@@ -8,6 +8,7 @@ import { isFinal } from "../../../../core/task/state.ts";
 import type { TaskView } from "../../../../core/task/task-view.ts";
 import { link, withQuery } from "../../../api/urls.ts";
 import { useLoader } from "../../../api/use-query.ts";
+import { useNumberParameter } from "../../../app/parameters.ts";
 import { Icon } from "../../../ui/icon.tsx";
 import { Empty, Loaded } from "../../../ui/states.tsx";
 import { AttemptChoice, NotStarted, useAttempt, useItem } from "../attempt.tsx";
@@ -62,6 +63,8 @@ function Files({ task }: { readonly task: TaskView }) {
         outputs: outputs && "true",
         dir: path.join("/"),
         file,
+        // A file is shown beside the list, which must keep its rows.
+        rows: file && query["rows"],
       }),
     rest(entry) {
       const path = [...directory, ...(entry ? [segmentOf(entry)] : [])].join("/");
@@ -139,9 +142,9 @@ function Listing(props: {
 }) {
   const { entries, isCut, places, file } = props;
   const { directory, page } = places;
-  const [shown, setShown] = useState(pageEntries);
+  const [shown, setShown] = useNumberParameter("rows", pageEntries);
   return (
-    <div class="files-list">
+    <div class="files-list" data-place="files">
       {entries.slice(0, shown).map((entry) => {
         const [segment, isFile] = [segmentOf(entry), entry.kind === "file"];
         return (
