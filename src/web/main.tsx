@@ -3,6 +3,7 @@ import { render } from "preact";
 import { followOtherTabs } from "./api/token.ts";
 import { App } from "./app/app.tsx";
 import { takeLinkCode } from "./app/link-sign-in.tsx";
+import { keepPlaces } from "./app/place.ts";
 
 import "./styles/tokens.css";
 import "./styles/base.css";
@@ -21,6 +22,7 @@ try {
 
 followOtherTabs();
 takeLinkCode();
+keepPlaces();
 // A link that is pasted into an open tab does not load the page again.
 addEventListener("hashchange", takeLinkCode);
 

@@ -75,18 +75,13 @@ export function Routes() {
     ["manual/:page?", Manual],
   ];
   return (
-    <Router onRouteChange={scrollToTop}>
+    <Router>
       {[
         ...routes.map(([path, page]) => <Route key={path} path={uiRoot + path} component={page} />),
         <Route key="unknown" default component={Unknown} />,
       ]}
     </Router>
   );
-}
-
-/** The router scrolls the window, but here only `main` scrolls. */
-function scrollToTop(): void {
-  document.querySelector("main")?.scrollTo(0, 0);
 }
 
 function TypesWithoutEditor() {

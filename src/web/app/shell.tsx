@@ -52,7 +52,7 @@ export function Shell({ children }: { readonly children: ComponentChildren }) {
         <Navigation />
         <Footer />
       </header>
-      <main tabIndex={-1}>
+      <main tabIndex={-1} data-place="page">
         {connection.value === "lost" && (
           <p class="offline" role="alert">
             <Icon name="alert" />

@@ -13,6 +13,7 @@ import {
 import {
   afterStep,
   lengthOf,
+  lineOf,
   nextStep,
   placeOf,
   refreshed,
@@ -111,6 +112,7 @@ describe("the window of rows", () => {
     expect(lines.map(({ position, fold, member }) => (fold ? fold.id + member : position))).toEqual(
       [0, 1, "a0", "a1", 2, "b0", 3],
     );
+    expect([0, 1, 2, 3].map((position) => lineOf(position, folds))).toEqual([0, 1, 4, 6]);
   });
 });
 

@@ -8,6 +8,8 @@ import type { TaskState } from "../../../core/task/state.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTask, type QueryOptions, useLoader, useQuery } from "../../api/use-query.ts";
+import { useNumberParameter, useParameterChange } from "../../app/parameters.ts";
+import { usePlaceNote } from "../../app/place.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { Legend, MemberGrid } from "./member-grid.tsx";
@@ -39,14 +41,21 @@ function useIsPacked({ step, counts }: MembersProps, view: MembersView | undefin
   return (counts.pack ?? member.data?.pack) !== undefined;
 }
 
+/** The offset of the page. It opens where the work is, and stays there until the user moves it. */
+function usePage({ step = "", counts: { total, waiting } }: MembersProps) {
+  const [busyAt] = useState(waiting > 0 ? total - waiting : 0);
+  const openedAt: number = usePlaceNote(`members ${step}`, (): number => openedAt) ?? busyAt;
+  const [chosen] = useNumberParameter("offset", openedAt);
+  const change = useParameterChange();
+  const position = Math.max(0, Math.min(chosen, total - 1));
+  // The URL also names the page that it opened on, because a copied link would open on another.
+  return [position - (position % pageSize), (offset: number) => change({ offset })] as const;
+}
+
 /** An array: a grid of its members, a map of all pages, the first failures and results. */
 export function Members(props: MembersProps) {
   const { group, step, counts } = props;
-  const [chosen, setOffset] = useState<number>();
-  // It opens where the work is, and then stays on that page.
-  const [busyAt] = useState(counts.waiting > 0 ? counts.total - counts.waiting : 0);
-  const position = Math.max(0, Math.min(chosen ?? busyAt, counts.total - 1));
-  const offset = position - (position % pageSize);
+  const [offset, setOffset] = usePage(props);
   const query = useQuery(
     "GET /task/:id/members",
     { id: group, step, offset },
@@ -181,7 +190,8 @@ async function loadFailedItems(props: MembersProps, limit: number, signal: Abort
 function Failures(props: MembersProps & { readonly isPacked: boolean }) {
   const { counts, isPacked } = props;
   const filter = failureFilter(props);
-  const [limit, setLimit] = useState(failuresShownMax);
+  const [asked, setLimit] = useNumberParameter("failures", failuresShownMax);
+  const limit = Math.max(failuresShownMax, Math.min(asked, pageSize));
   // Items take a request for each pack, so they follow the count and not every event.
   const query = useLoader<readonly Listed[]>(
     JSON.stringify([filter, limit, isPacked]),

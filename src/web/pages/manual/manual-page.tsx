@@ -10,7 +10,7 @@ import { useKeys } from "../../ui/use-keys.ts";
 import { Article } from "./article.tsx";
 import { createSearch, type Hit, type Marked } from "./search.ts";
 import { isHeading, type Manual, type ManualPage as PageData, textOf } from "./tree.ts";
-import { usePlace } from "./use-place.ts";
+import { useAnchor } from "./use-anchor.ts";
 
 import "./manual.css";
 
@@ -33,7 +33,7 @@ export function ManualPage() {
     () => (text.trim() === "" ? undefined : (search ??= createSearch(manual))(text)),
     [text],
   );
-  usePlace();
+  useAnchor();
   return (
     <div class="manual" onKeyDown={moveFocus}>
       <div class="manual-side">
@@ -67,7 +67,10 @@ function SearchBox({ text, first }: { readonly text: string; readonly first: Hit
   const input = useRef<HTMLInputElement>(null);
   useKeys({ "/": () => input.current?.focus() });
   // A search adds one entry to the history, however many keys it takes.
-  const type = (q: string): void => route(withQuery(location.pathname, { q }), text !== "");
+  function type(q: string): void {
+    route(withQuery(location.pathname, { q }), text !== "");
+    document.querySelector("main")?.scrollTo(0, 0);
+  }
   function onKeyDown({ key, isComposing }: KeyboardEvent): void {
     if (key !== "Enter" || isComposing || first === undefined) return;
     input.current?.blur();

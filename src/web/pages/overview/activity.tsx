@@ -55,7 +55,7 @@ export function isUp({ state }: NodeView): boolean {
 export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
   return (
     <Card title="Nodes" actions={<a href={link("nodes")}>Manage</a>} isFlush>
-      <ul class="overview-list overview-nodes">
+      <ul class="overview-list overview-nodes" data-place="nodes">
         {nodes.map((node) => {
           const [tone, text] = conditionOf(node);
           return (

@@ -45,6 +45,11 @@ export function nextStep(
   return { kind: "newer", edge: first, limit: Math.min(pageRows, start) };
 }
 
+/** The `cursor` of a list that continues after this task. */
+export function cursorOf({ createdAt, id }: Pick<TaskView, "createdAt" | "id">): string {
+  return `${Date.parse(createdAt)}-${id}`;
+}
+
 /** `tasks` is the response for the step: newest first, except for a `newer` step. */
 export function afterStep(window: RowWindow, step: Step, tasks: readonly TaskView[]): RowWindow {
   const isShort = tasks.length < step.limit;
@@ -107,4 +112,10 @@ export function placeOf(line: number, folds: readonly Fold[]): Place {
     position -= fold.size;
   }
   return { position };
+}
+
+/** The line on the screen that shows the task at this position. */
+export function lineOf(position: number, folds: readonly Fold[]): number {
+  const above = folds.filter((fold) => fold.position < position);
+  return above.reduce((line, { size }) => line + size, position);
 }

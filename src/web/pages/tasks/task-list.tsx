@@ -18,15 +18,11 @@ import { linePx, linesMax } from "./use-virtual-lines.ts";
 export function TaskList({ filter: asked }: { readonly filter: Filter }) {
   const filter = withFoldedRuns(withImpliedMembers(asked));
   const list = useList(filter);
-  const { rows, counts, selection, lines, visible } = list;
+  const { rows, counts, selection, lines } = list;
   const owners = useOwnerNames(list);
   const presetCounts = usePresetCounts(
     withImpliedMembers(asked),
     asked.length === 0 ? undefined : counts?.matching,
-  );
-  const shown = Array.from(
-    { length: Math.max(0, Math.min(visible.to + 1, lines) - visible.from) },
-    (_, index) => visible.from + index,
   );
   function onDone(): void {
     // Only the rows that the user picked can stay where they are.
@@ -37,27 +33,7 @@ export function TaskList({ filter: asked }: { readonly filter: Filter }) {
     <>
       <FilterBar filter={asked} owners={owners} counts={presetCounts} />
       <div class="card flush grow tasks-list" aria-busy={rows.isStale}>
-        <div
-          role="table"
-          class="tasks-scroller"
-          ref={list.scroller}
-          aria-label="Tasks"
-          data-shared={owners.length > 1}
-          aria-rowcount={lines + 1}
-        >
-          <HeaderRow>{can("submit") && lines > 0 && <SelectAll list={list} />}</HeaderRow>
-          <div
-            role="rowgroup"
-            style={{
-              height: `${lines * linePx}px`,
-              paddingTop: `${Math.min(visible.from, lines) * linePx}px`,
-            }}
-          >
-            {shown.map((line) => (
-              <ListLine key={keyOf(list, line)} list={list} line={line} />
-            ))}
-          </div>
-        </div>
+        <Table list={list} showsOwner={owners.length > 1} />
         {lines === 0 && (
           <div class="tasks-empty">
             <Loaded query={rows}>{() => <NoTasks isFiltered={asked.length > 0} />}</Loaded>
@@ -82,6 +58,39 @@ export function TaskList({ filter: asked }: { readonly filter: Filter }) {
         )}
       </div>
     </>
+  );
+}
+
+function Table({ list, showsOwner }: { readonly list: List; readonly showsOwner: boolean }) {
+  const { lines, visible } = list;
+  const shown = Array.from(
+    { length: Math.max(0, Math.min(visible.to + 1, lines) - visible.from) },
+    (_, index) => visible.from + index,
+  );
+  return (
+    <div
+      role="table"
+      class="tasks-scroller"
+      ref={list.scroller}
+      data-place="tasks"
+      data-place-top={list.returnTop}
+      aria-label="Tasks"
+      data-shared={showsOwner}
+      aria-rowcount={lines + 1}
+    >
+      <HeaderRow>{can("submit") && lines > 0 && <SelectAll list={list} />}</HeaderRow>
+      <div
+        role="rowgroup"
+        style={{
+          height: `${lines * linePx.value}px`,
+          paddingTop: `${Math.min(visible.from, lines) * linePx.value}px`,
+        }}
+      >
+        {shown.map((line) => (
+          <ListLine key={keyOf(list, line)} list={list} line={line} />
+        ))}
+      </div>
+    </div>
   );
 }
 

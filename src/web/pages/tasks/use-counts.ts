@@ -14,7 +14,7 @@ const live = {
   keepsPrevious: true,
 };
 
-function countTasks(filter: Filter, signal: AbortSignal): Promise<number> {
+export function countTasks(filter: Filter, signal: AbortSignal): Promise<number> {
   return api("GET /task/?count=true", fieldsOf(filter), undefined, { signal });
 }
 

@@ -23,8 +23,8 @@ export function useLineFocus(scroller: RefObject<HTMLElement | null>): (line: nu
     if (!element) return;
     wanted.current = line;
     // The header covers one more line.
-    const lowest = (line + 2) * linePx - element.clientHeight;
-    element.scrollTop = Math.min(line * linePx, Math.max(element.scrollTop, lowest));
+    const lowest = (line + 2) * linePx.value - element.clientHeight;
+    element.scrollTop = Math.min(line * linePx.value, Math.max(element.scrollTop, lowest));
     focus();
   };
 }

@@ -2,6 +2,7 @@ import type { RefObject } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { canChange } from "../../app/caller.ts";
+import { visit } from "../../app/place.ts";
 import { useKeys } from "../../ui/use-keys.ts";
 import { type Filter, queryOf } from "./filter.ts";
 import { type Fold, lengthOf, type Listed, placeOf } from "./row-window.ts";
@@ -9,6 +10,7 @@ import { type Selection, useSelection } from "./selection.tsx";
 import { type Counts, useCounts } from "./use-counts.ts";
 import { type Folds, useFolds } from "./use-folds.ts";
 import { useLineFocus } from "./use-line-focus.ts";
+import { useReturnTop, useStillRows } from "./use-list-place.ts";
 import { type Rows, useRows } from "./use-rows.ts";
 import { linePx, linesMax, useVirtualLines, type VirtualLines } from "./use-virtual-lines.ts";
 
@@ -31,6 +33,8 @@ export interface List {
   readonly visible: VirtualLines;
   /** The line that the keyboard is on. */
   readonly current: number | undefined;
+  /** After Back, the scroll position at which the same task is at the top again. */
+  readonly returnTop: number | undefined;
   lineAt(line: number): Line;
   showNewest(): void;
 }
@@ -64,6 +68,8 @@ export function useList(filter: Filter): List {
     () => setLayout({ lines, folds: folds.list }),
     [lines, JSON.stringify(folds.list)],
   );
+  useStillRows(scroller, folds.list);
+  const returnTop = useReturnTop(scroller, filter, rows.data, folds.list);
 
   function lineAt(line: number): Line {
     const { position, fold, member = 0 } = placeOf(line, folds.list);
@@ -76,7 +82,7 @@ export function useList(filter: Filter): List {
     scroller.current?.scrollTo(0, 0);
     setCurrent(undefined);
   }
-  useLayoutEffect(toTop, [query]);
+  useLayoutEffect(toTop, [query, visit.value]);
 
   function showNewest(): void {
     toTop();
@@ -94,6 +100,7 @@ export function useList(filter: Filter): List {
     lines,
     visible,
     current,
+    returnTop,
     lineAt,
     showNewest,
   };
@@ -110,7 +117,7 @@ function useListKeys(list: List, setCurrent: (line: number | undefined) => void)
 
   function move(by: number): void {
     const isInView = current !== undefined && current >= visible.from && current <= visible.to;
-    const firstInView = Math.ceil((scroller.current?.scrollTop ?? 0) / linePx);
+    const firstInView = Math.ceil((scroller.current?.scrollTop ?? 0) / linePx.value);
     const line = Math.max(0, Math.min(lines - 1, isInView ? current + by : firstInView));
     if (lines === 0) return;
     focusLine(line);

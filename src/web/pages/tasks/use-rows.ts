@@ -6,6 +6,7 @@ import { onTasks, type Query, useLoader } from "../../api/use-query.ts";
 import { changed, fieldsOf, type Filter, queryOf } from "./filter.ts";
 import {
   afterStep,
+  cursorOf,
   nextStep,
   type Range,
   refreshed,
@@ -135,5 +136,5 @@ function hasSameEdges(a: RowWindow, b: RowWindow): boolean {
 function pageOf(step: Step): Changes {
   const page = { limit: step.limit, reverseSort: step.kind !== "newer" };
   if (step.kind === "jump") return { ...page, offset: step.offset };
-  return { ...page, cursor: `${Date.parse(step.edge.createdAt)}-${step.edge.id}` };
+  return { ...page, cursor: cursorOf(step.edge) };
 }

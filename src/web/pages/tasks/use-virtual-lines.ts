@@ -1,3 +1,4 @@
+import { signal } from "@preact/signals";
 import {
   elementScroll,
   observeElementOffset,
@@ -8,7 +9,7 @@ import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
 /** The height of `.tasks-row`. */
-export const linePx = 40;
+export const linePx = signal(40);
 /** Firefox ignores heights above 17.8 million pixels. */
 export const linesMax = 400_000;
 /** The virtualizer lays out all lines when their number changes, so that number moves in steps. */
@@ -31,7 +32,7 @@ export function useVirtualLines(
     count: (Math.floor(count / linesStep) + 1) * linesStep,
     overscan: 8,
     getScrollElement: () => scroller.current,
-    estimateSize: () => linePx,
+    estimateSize: () => linePx.value,
     observeElementRect,
     observeElementOffset,
     scrollToFn: elementScroll,
