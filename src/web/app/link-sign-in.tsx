@@ -5,6 +5,7 @@ import { linkFragment } from "../../core/access/sign-in-link.ts";
 import { api, messageOf } from "../api/request.ts";
 import { token } from "../api/token.ts";
 import logo from "../logo.svg";
+import { ErrorNotice } from "../ui/node-text.tsx";
 import { signInWith } from "./sign-out.tsx";
 
 /** The code of the sign-in link that was opened, until it is used or dismissed. */
@@ -43,11 +44,7 @@ export function LinkSignIn({ code }: { readonly code: string }) {
             </button>
           </>
         )}
-        {problem !== undefined && (
-          <p class="notice" data-tone="danger" role="alert">
-            {problem}
-          </p>
-        )}
+        <ErrorNotice error={problem} />
         {isConfirmed && problem === undefined ? (
           <p class="muted">Signing in…</p>
         ) : (

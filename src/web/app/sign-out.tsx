@@ -5,6 +5,7 @@ import { api, messageOf } from "../api/request.ts";
 import { forgetTokens, idOf, storedLinkToken, storeToken } from "../api/token.ts";
 import logo from "../logo.svg";
 import { Command } from "../ui/copy.tsx";
+import { ErrorNotice } from "../ui/node-text.tsx";
 
 /** The node waits a few seconds for each peer to confirm. */
 const revokeMsMax = 15_000;
@@ -62,9 +63,7 @@ export function Ended() {
         ) : (
           <>
             <h1>The token was not revoked</h1>
-            <p class="notice" data-tone="danger" role="alert">
-              {failure.problem}
-            </p>
+            <ErrorNotice error={failure.problem} />
             <p>
               This browser has forgotten the token of your sign-in link, but a copy of it would
               still work. Try again, or have an admin run:

@@ -4,6 +4,7 @@ import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { messageOf } from "../api/request.ts";
 import type { Query } from "../api/use-query.ts";
 import { Icon, type IconName } from "./icon.tsx";
+import { NodeText } from "./node-text.tsx";
 
 interface EmptyProps {
   readonly icon: IconName;
@@ -49,7 +50,9 @@ export function Loaded<T>({ query: { data, error, refresh }, children }: LoadedP
       icon={isMissing ? "search" : "alert"}
       title={isMissing ? "Not found" : "Could not load this"}
     >
-      <p role="alert">{messageOf(error)}</p>
+      <p role="alert">
+        <NodeText text={messageOf(error)} />
+      </p>
       {!isMissing && (
         <button type="button" class="button" onClick={refresh}>
           Try again

@@ -80,7 +80,13 @@ test(
     expect(await page.locator("[data-step=lint]").innerText()).toContain("may fail");
     await expectAccessible(page);
 
+    // The second click must not answer the question that the first one opens.
+    await page.getByRole("button", { name: "Reject" }).dblclick();
+    await page.getByRole("heading", { name: "Reject the step ship of web-gate?" }).waitFor();
+    await press("Close");
+    expect((await node.task(id)).cause).toBe("approval");
     await press("Reject");
+    await press("Reject the step");
     await reaches("ship", "STOPPED");
     await page.locator("[data-step=ship]").click();
     await press("Retry from this step");

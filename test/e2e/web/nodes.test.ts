@@ -70,12 +70,17 @@ test("a dead node's task is recovered", { tags: ["smoke"] }, async ({ open }) =>
 
   const page = await open(`${stays.url}/ui/nodes`);
   await page.getByRole("link", { name: "lost", exact: true }).click();
-  await page.getByRole("button", { name: "Recover" }).click();
+  const remove = page.getByRole("button", { name: "Remove for good" });
+  expect(await remove.getAttribute("data-tone")).toBe("danger");
+  await remove.click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText(`1 task with an unknown outcome: ${id.slice(0, 8)}`).waitFor();
+  await dialog.getByRole("heading", { name: "Remove lost and too from the cluster" }).waitFor();
+  expect(await dialog.locator("code").innerText()).toContain("blanket token rotate");
+  expect(await dialog.innerText()).not.toContain("`");
   await expectAccessible(page);
-  await dialog.getByRole("button", { name: "Recover" }).click();
-  await page.getByText("The lost nodes were removed.").waitFor();
+  await dialog.getByRole("button", { name: "Remove 2 nodes" }).click();
+  await page.getByText("Removed lost and too.").waitFor();
   expect((await stays.task(id)).state).toBe("LOST");
 
   // The absence of a machine that sleeps calls for no recovery.
@@ -85,7 +90,7 @@ test("a dead node's task is recovered", { tags: ["smoke"] }, async ({ open }) =>
   await page.getByText("Sleeps", { exact: true }).waitFor();
   await desk.kill("SIGKILL");
   await page.getByText("Asleep", { exact: true }).waitFor();
-  expect(await page.getByRole("button", { name: "Recover" }).count()).toBe(0);
+  expect(await page.getByRole("button", { name: "Remove for good" }).count()).toBe(0);
 
   // A real wake would send packets to this machine's network, so the page gets other answers.
   const wakeOnLan = { interfaces: [{ mac: "", cidr: "" }], state: "ready", pausedUntil: null };

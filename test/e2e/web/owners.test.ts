@@ -37,7 +37,7 @@ test("two owners see whose tasks they change", smoke, async ({ open, node }) => 
     await each.getByRole("button", { name: "Cancel", exact: true }).click();
   }
   await page.getByText("1 task belongs to someone else.").waitFor();
-  await student.getByText("1 task left out: not yours").waitFor();
+  await student.getByText(/1 task is left out.* only your own tasks/).waitFor();
   await student.getByRole("button", { name: "Cancel 1 task" }).click();
   await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "Mine" }).click();

@@ -90,7 +90,7 @@ test("groups unfold, and failures are retried by reason", smoke, async ({ open, 
   await page.getByRole("checkbox", { name: "Select all matching tasks" }).click();
   await page.getByRole("button", { name: "Remove", exact: true }).click();
   const dialog = page.getByRole("dialog", { name: "Remove 1 task?" });
-  await dialog.getByText("2 tasks left out: members").waitFor();
+  await dialog.getByText(/2 tasks are left out.* only with its group/).waitFor();
   await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "Include members" }).click();
   await poll(() => page.locator("[data-id] a").allInnerTexts()).toEqual(["pair"]);

@@ -132,6 +132,13 @@ test(
     const page = await open(`tasks/${id}`, { viewport: { width: 390, height: 800 } });
     await click(page, "Edit");
     const dialog = page.getByRole("dialog");
+    for (const part of [
+      dialog.getByRole("heading"),
+      dialog.getByRole("button", { name: "Save" }),
+    ]) {
+      const { y = -1, height = 0 } = (await part.first().boundingBox()) ?? {};
+      expect([y > 0, y + height < 800]).toEqual([true, true]);
+    }
     await dialog.getByLabel("Memory", { exact: true }).fill("1GB");
     await dialog.locator("summary", { hasText: "Advanced" }).click();
     await dialog.getByLabel("Outputs").fill("*.png");

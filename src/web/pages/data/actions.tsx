@@ -57,11 +57,11 @@ export function Remove({ set, version }: Props & { readonly version?: number }) 
       icon="trash"
       scope="submit"
       {...(!isAll && { look: "quiet", isIconOnly: true })}
+      isIrreversible
       confirm={{
         title: `Remove ${reference}?`,
         text: `The files of ${what} will be deleted from all nodes. You cannot undo this.`,
         verb: "Remove",
-        isDangerous: true,
       }}
       run={async () => {
         await api("DELETE /data/:name", { name: reference });

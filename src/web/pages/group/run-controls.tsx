@@ -1,5 +1,4 @@
 import { useLocation } from "preact-iso";
-import { useState } from "preact/hooks";
 
 import type { StepView } from "../../../core/group/view.ts";
 import { isFinal } from "../../../core/task/state.ts";
@@ -7,13 +6,12 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import { openApprovals } from "../../../present/approvals.ts";
 import { itemLines } from "../../../present/item-notes.ts";
 import { changeLines } from "../../../present/step-changes.ts";
+import { taskName } from "../../../present/task-name.ts";
 import { api } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { useLoader } from "../../api/use-query.ts";
 import { canChange, isRestricted } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
-import { FormDialog } from "../../ui/form-dialog.tsx";
-import { Icon } from "../../ui/icon.tsx";
 
 const source: Parameters<typeof openApprovals>[0] = {
   steps: (id) => api("GET /task/:id/steps", { id }),
@@ -46,6 +44,12 @@ export function Approvals({ run }: { readonly run: TaskView }) {
             label="Reject"
             icon="close"
             scope="submit"
+            isIrreversible
+            confirm={{
+              title: `Reject the step ${step} of ${taskName(run)}?`,
+              text: "The step is cancelled, and the steps that need it to succeed are skipped. To be asked again, you must retry the run.",
+              verb: "Reject the step",
+            }}
             run={() => api("PUT /task/:id/reject", { id, step }).then(() => "Rejected.")}
           />
         </>
@@ -83,8 +87,8 @@ export function RetryFrom({ run, step }: { readonly run: TaskView; readonly step
   );
 }
 
-export function CancelRun({ id }: { readonly id: string }) {
-  const [isOpen, setOpen] = useState(false);
+export function CancelRun({ run }: { readonly run: TaskView }) {
+  const { id } = run;
   async function cancel(fields: FormData): Promise<string> {
     const teardown = fields.has("teardown") || undefined;
     const { state } = await api("PUT /task/:id/cancel", { id, teardown });
@@ -93,27 +97,25 @@ export function CancelRun({ id }: { readonly id: string }) {
       ? `The run is now ${state}.`
       : "Cancellation requested. The run has not ended yet.";
   }
+  const confirm = {
+    title: `Cancel ${taskName(run)}?`,
+    text: "Its running steps are stopped, and the others will not start.",
+    details: (
+      <label class="check">
+        <input type="checkbox" name="teardown" />
+        Tear down: still run the steps that are marked "always"
+      </label>
+    ),
+    verb: "Cancel the workflow",
+  };
   return (
-    <>
-      <button type="button" class="button" onClick={() => setOpen(true)}>
-        <Icon name="stop" />
-        Cancel
-      </button>
-      {isOpen && (
-        <FormDialog
-          title="Cancel this workflow?"
-          verb="Cancel the workflow"
-          isDangerous
-          onClose={() => setOpen(false)}
-          run={cancel}
-        >
-          <p class="muted">Its running steps are stopped, and the others will not start.</p>
-          <label class="check">
-            <input type="checkbox" name="teardown" />
-            Tear down: still run the steps that are marked "always"
-          </label>
-        </FormDialog>
-      )}
-    </>
+    <Action
+      label="Cancel"
+      icon="stop"
+      scope="submit"
+      isIrreversible
+      confirm={confirm}
+      run={cancel}
+    />
   );
 }

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 
-import { api, messageOf } from "../../api/request.ts";
+import { api } from "../../api/request.ts";
 import { can } from "../../app/caller.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
@@ -23,14 +23,14 @@ export function AddNode() {
 /** The token is requested only on demand, and is forgotten with the dialog. */
 function JoinDialog({ onClose }: { readonly onClose: () => void }) {
   const [token, setToken] = useState<string>();
-  const [error, setError] = useState<string>();
+  const [error, setError] = useState<unknown>();
   async function toggle(): Promise<void> {
     setError(undefined);
     if (token !== undefined) return setToken(undefined);
     try {
       setToken((await api("POST /cluster/join-token")).token);
     } catch (refusal) {
-      setError(messageOf(refusal));
+      setError(refusal);
     }
   }
   return (
@@ -38,7 +38,8 @@ function JoinDialog({ onClose }: { readonly onClose: () => void }) {
       title="Add a node"
       verb={token === undefined ? "Show the join token" : "Hide the join token"}
       onClose={onClose}
-      onSubmit={() => void toggle()}
+      onSubmit={toggle}
+      error={error}
     >
       <p class="muted">Install Blanket on the new machine. Then run this on any node's machine:</p>
       <Command text="blanket token | ssh NEW-MACHINE blanket node --join -" />
@@ -53,11 +54,6 @@ function JoinDialog({ onClose }: { readonly onClose: () => void }) {
           </p>
           <Command text={token} label="Copy the join token" />
         </>
-      )}
-      {error !== undefined && (
-        <p class="notice" data-tone="danger" role="alert">
-          {error}
-        </p>
       )}
     </Dialog>
   );

@@ -13,8 +13,9 @@ import { Action } from "../../ui/action.tsx";
 import { Command } from "../../ui/copy.tsx";
 import { FormDialog } from "../../ui/form-dialog.tsx";
 import { Icon } from "../../ui/icon.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import { isPresent, type NodeProps } from "./health.tsx";
-import { Recover } from "./recover.tsx";
+import { RemoveLostNodes } from "./recover.tsx";
 
 /** The states of a task that occupies its node. */
 const occupying = "CLAIMED,RUNNING,HELD";
@@ -33,7 +34,7 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
   const { id, name, cordoned, draining, leaving } = node;
   if (!isPresent(node) && node.wakeOnLan) return <Wake node={node} />;
   if (!can("admin")) return null;
-  if (!isPresent(node)) return node.state === "dead" && !node.sleeps ? <Recover /> : null;
+  if (!isPresent(node)) return node.state === "dead" && !node.sleeps ? <RemoveLostNodes /> : null;
   // For a draining node, only the evacuation is left to offer.
   const verb = draining ? "Evacuate" : "Drain";
 
@@ -160,7 +161,7 @@ function Evacuation({ node }: { readonly node: NodeView }) {
   if (problem !== undefined) {
     return (
       <p class="notice" data-tone="warning" role="status">
-        The evacuation is waiting: {problem}
+        The evacuation is waiting: <NodeText text={problem} />
       </p>
     );
   }

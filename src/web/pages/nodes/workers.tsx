@@ -178,7 +178,7 @@ function WorkerRow(props: {
   );
 }
 
-function WorkerActions({ worker: { id, node, state, kind } }: { readonly worker: WorkerView }) {
+function WorkerActions({ worker: { id, state, kind } }: { readonly worker: WorkerView }) {
   const change = (verb: "pause" | "resume" | "stop") => async () => {
     await api(`PUT /worker/:id/${verb}`, { id });
     return undefined;
@@ -186,10 +186,9 @@ function WorkerActions({ worker: { id, node, state, kind } }: { readonly worker:
   const isActive = state === "idle" || state === "running";
   const isResumable = state === "paused" || kind === "node" || kind === "added";
   const confirm = {
-    title: `Stop this worker on ${node}?`,
+    title: `Stop the worker ${id}?`,
     text: `It finishes its current task, and is then removed${kind === "node" ? " until the node restarts" : ""}.`,
     verb: "Stop",
-    isDangerous: true,
   };
   return (
     <div class="nodes-actions">
@@ -202,7 +201,14 @@ function WorkerActions({ worker: { id, node, state, kind } }: { readonly worker:
         />
       )}
       {state !== "stopping" && (
-        <Action label="Stop" scope="admin" look="quiet" confirm={confirm} run={change("stop")} />
+        <Action
+          label="Stop"
+          scope="admin"
+          look="quiet"
+          isIrreversible
+          confirm={confirm}
+          run={change("stop")}
+        />
       )}
     </div>
   );

@@ -65,26 +65,25 @@ export function ScheduleActions({ schedule }: { readonly schedule: ScheduleView 
   const { route } = useLocation();
   const [isBackfilling, setBackfilling] = useState(false);
   if (!canChange(schedule)) return <DuplicateLink schedule={schedule} />;
-  const { name, source } = schedule;
+  const { name, title = name, source } = schedule;
 
   async function runNow(): Promise<string> {
     const runs = await api("POST /schedule/:name/run", { name });
-    return `Submitted ${counted(runs.length, "run")} of ${name}.`;
+    return `Submitted ${counted(runs.length, "run")} of ${title}.`;
   }
   async function remove(): Promise<string> {
     await api("DELETE /schedule/:name", { name });
     route(link("schedules"));
-    return `Deleted ${name}.`;
+    return `Deleted ${title}.`;
   }
 
   const isTimed = !isAlways(schedule);
   const effect = isTimed ? "It starts no more runs." : runsContinue;
   const comeback = source === null ? "" : ` Applying ${source} again brings it back.`;
   const deleting = {
-    title: `Delete ${name}?`,
+    title: `Delete ${title}?`,
     text: `${effect} Its past runs remain.${comeback}`,
     verb: "Delete",
-    isDangerous: true,
   };
   return (
     <>
@@ -102,7 +101,14 @@ export function ScheduleActions({ schedule }: { readonly schedule: ScheduleView 
       </a>
       <DuplicateLink schedule={schedule} />
       <AsFileButton schedule={schedule} />
-      <Action label="Delete" icon="trash" scope="submit" confirm={deleting} run={remove} />
+      <Action
+        label="Delete"
+        icon="trash"
+        scope="submit"
+        isIrreversible
+        confirm={deleting}
+        run={remove}
+      />
       {isBackfilling && (
         <BackfillDialog schedule={schedule} onClose={() => setBackfilling(false)} />
       )}

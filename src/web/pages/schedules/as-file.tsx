@@ -2,16 +2,16 @@ import { useState } from "preact/hooks";
 
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { isSubmittedType, runTypeName } from "../../../core/spec/submitted-file.ts";
-import { messageOf } from "../../api/request.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { caller, can } from "../../app/caller.ts";
 import { Command } from "../../ui/copy.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { Icon } from "../../ui/icon.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import { save } from "../task/download.tsx";
 
 interface Props {
-  readonly schedule: Pick<ScheduleView, "name" | "account" | "task">;
+  readonly schedule: Pick<ScheduleView, "name" | "title" | "account" | "task">;
 }
 
 /** Only for admins and the schedule's account, because the file is not masked. */
@@ -33,29 +33,27 @@ export function AsFileButton({ schedule }: Props) {
 }
 
 function FileDialog({ schedule, onClose }: Props & { readonly onClose: () => void }) {
-  const { name, task } = schedule;
+  const { name, title = name, task } = schedule;
   const { data, error } = useQuery("GET /schedule/:name/file", { name });
-  const problems = error
-    ? [messageOf(error)]
-    : (data?.omitted ?? []).map((what) => `The file lacks ${what}.`);
   return (
     <Dialog
-      title={data?.file ?? name}
+      title={`${title} as a file`}
+      error={error}
       verb="Download"
       isDisabled={data === undefined}
       onClose={onClose}
       onSubmit={() => data && save(new Blob([data.toml]), data.file)}
     >
-      {problems.map((text) => (
-        <p key={text} class="notice" data-tone="danger">
-          {text}
+      {data?.omitted.map((what) => (
+        <p key={what} class="notice" data-tone="danger">
+          The file lacks <NodeText text={what} />.
         </p>
       ))}
       {data && (
         <>
           {data.warnings.map((text) => (
             <p key={text} class="notice" data-tone="warning">
-              Note: {text}.
+              Note: <NodeText text={text} />.
             </p>
           ))}
           <Command text={data.toml} label="Copy the file" />

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import type { BackfillView, ScheduleView } from "../../../core/schedule/view.ts";
 import { counted } from "../../../present/count.ts";
 import { refreshAll } from "../../api/events.ts";
-import { api, messageOf } from "../../api/request.ts";
+import { api } from "../../api/request.ts";
 import { useCheck } from "../../api/use-check.ts";
 import { Dialog } from "../../ui/dialog.tsx";
 import { fromInputTime, toInputTime } from "../../ui/input-time.ts";
@@ -21,8 +21,8 @@ export function BackfillDialog(props: {
   const [from, setFrom] = useState(toInputTime(Date.now() - dayMs));
   const [to, setTo] = useState(toInputTime(Date.now()));
   const [again, setAgain] = useState(false);
-  const [sending, setSending] = useState<{ isBusy?: true; error?: unknown; key?: string }>({});
-  const { name } = schedule;
+  const [refusal, setRefusal] = useState<{ error: unknown; key: string }>();
+  const { name, title = name } = schedule;
   const body = { from: fromInputTime(from), to: fromInputTime(to), again };
   const key = JSON.stringify(body);
   const plan = useCheck(from && to ? key : undefined, (signal) =>
@@ -31,25 +31,25 @@ export function BackfillDialog(props: {
   const ticks = plan.isCurrent ? (plan.data?.queued.length ?? 0) : 0;
 
   async function send(): Promise<void> {
-    setSending({ isBusy: true });
     try {
       const { queued } = await api("POST /schedule/:name/backfill", { name }, body);
-      toast(`Queued ${counted(queued.length, "tick")} of ${schedule.name}.`);
+      toast(`Queued ${counted(queued.length, "tick")} of ${title}.`);
       refreshAll();
       onClose();
     } catch (error) {
-      setSending({ error, key });
+      setRefusal({ error, key });
     }
   }
 
-  const error = sending.key === key ? sending.error : plan.error;
+  const error = refusal?.key === key ? refusal.error : plan.error;
   return (
     <Dialog
-      title={`Backfill ${schedule.name}`}
+      title={`Backfill ${title}`}
       verb={ticks > 0 ? `Run ${counted(ticks, "tick")}` : "Run"}
-      isDisabled={ticks === 0 || sending.isBusy}
+      isDisabled={ticks === 0}
       onClose={onClose}
-      onSubmit={() => void send()}
+      onSubmit={send}
+      error={error}
     >
       <p class="muted">Runs each tick of the range once. Times are in {localZone()}.</p>
       <div class="schedules-fields">
@@ -61,11 +61,6 @@ export function BackfillDialog(props: {
         Also repeat the ticks that have run
       </label>
       <div role="status">
-        {error !== undefined && (
-          <p class="notice" data-tone="danger">
-            {messageOf(error)}
-          </p>
-        )}
         {error === undefined && plan.data && <Plan plan={plan.data} schedule={schedule} />}
       </div>
     </Dialog>

@@ -1,4 +1,3 @@
-import type { ComponentProps } from "preact";
 import { useLocation } from "preact-iso";
 import { useState } from "preact/hooks";
 
@@ -8,12 +7,12 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import { itemLines } from "../../../present/item-notes.ts";
 import { lostWorkText } from "../../../present/starts-over.ts";
 import { changeLines } from "../../../present/step-changes.ts";
+import { taskName } from "../../../present/task-name.ts";
 import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { can, canChange, isRestricted } from "../../app/caller.ts";
-import { Action } from "../../ui/action.tsx";
+import { Action, type ActionButton } from "../../ui/action.tsx";
 import { Icon } from "../../ui/icon.tsx";
-import type { Question } from "../../ui/overlays.tsx";
 import { CancelRun } from "../group/run-controls.tsx";
 import { type ActionName, allowedActions } from "./allowed.ts";
 import { EditDialog } from "./edit-dialog.tsx";
@@ -40,7 +39,7 @@ export function TaskActions(props: {
             Edit
           </button>
         ) : name === "cancel" && task.group?.kind === "workflow" ? (
-          <CancelRun key={name} id={task.id} />
+          <CancelRun key={name} run={task} />
         ) : name === "runAgain" ? (
           <a key={name} class="button" href={withQuery(link("submit"), { from: task.id })}>
             Run again with changes
@@ -65,10 +64,7 @@ function RunCurrent({ task: { schedule: name, scheduleChanged } }: { readonly ta
   return <Action label="Run current version" icon="play" look="primary" scope="submit" run={run} />;
 }
 
-type Buttons = Record<
-  Exclude<ActionName, "edit" | "runAgain">,
-  Omit<ComponentProps<typeof Action>, "scope">
->;
+type Buttons = Record<Exclude<ActionName, "edit" | "runAgain">, ActionButton>;
 
 function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
   const { id } = task;
@@ -101,7 +97,7 @@ function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
   return {
     pause: { label: "Pause", icon: "pause", run: () => put("pause").then(() => "Paused.") },
     resume: { label: "Resume", icon: "play", run: () => put("resume").then(() => "Resumed.") },
-    cancel: { label: "Cancel", icon: "stop", confirm: asks.cancel, run: cancel() },
+    cancel: { label: "Cancel", icon: "stop", ...asks.cancel, run: cancel() },
     retry: {
       label: retryLabel(task),
       icon: "retry",
@@ -118,15 +114,15 @@ function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
       confirm: asks.retryGroup,
       run: retry({ id: task.parent ?? id }),
     },
-    remove: { label: "Remove", icon: "trash", confirm: asks.remove, run: remove() },
+    remove: { label: "Remove", icon: "trash", ...asks.remove, run: remove() },
     forceRetry: {
       label: "Force retry",
       icon: "alert",
-      confirm: asks.retry,
+      ...asks.retry,
       run: retry({ id, force: true }),
     },
-    forceCancel: { label: "Give up", icon: "alert", confirm: asks.giveUp, run: cancel(true) },
-    forceRemove: { label: "Force remove", icon: "trash", confirm: asks.drop, run: remove(true) },
+    forceCancel: { label: "Give up", icon: "alert", ...asks.giveUp, run: cancel(true) },
+    forceRemove: { label: "Force remove", icon: "trash", ...asks.drop, run: remove(true) },
   };
 }
 
@@ -135,23 +131,25 @@ function retryLabel({ scheduleChanged, type }: TaskView): string {
   return isSubmittedType(type) ? "Retry as submitted" : "Retry";
 }
 
-function danger(title: string, verb: string, text: string): Question {
-  return { title, text, verb, isDangerous: true };
+function irreversible(title: string, verb: string, text: string) {
+  return { isIrreversible: true, confirm: { title, text, verb } };
 }
 
-function questionsOf({ group, state }: TaskView) {
+function questionsOf(task: TaskView) {
+  const { group, state } = task;
   const noun = group?.kind ?? "task";
+  const name = taskName(task);
   const mayRun = "It may be running on a node that cannot be reached";
   return {
-    cancel: danger(
-      `Cancel this ${noun}?`,
+    cancel: irreversible(
+      `Cancel ${name}?`,
       `Cancel the ${noun}`,
       group
         ? "Its running members are stopped, and the others will not start."
         : "It is stopped if it is running, and will not start again.",
     ),
-    remove: danger(
-      `Remove this ${noun}?`,
+    remove: irreversible(
+      `Remove ${name}?`,
       `Remove the ${noun}`,
       `${isFinal(state) ? "" : "It is cancelled first. "}Its ${group ? "members, " : ""}logs and files are deleted. This cannot be undone.`,
     ),
@@ -160,14 +158,18 @@ function questionsOf({ group, state }: TaskView) {
       text: "A member is retried with its group. This reruns every member that did not succeed.",
       verb: "Retry the group",
     },
-    retry: danger("Force a retry?", "Retry anyway", `${mayRun}, so it may run twice.`),
-    giveUp: danger(
-      `Give up on this ${noun}?`,
+    retry: irreversible(
+      `Force a retry of ${name}?`,
+      "Retry anyway",
+      `${mayRun}, so it may run twice.`,
+    ),
+    giveUp: irreversible(
+      `Give up on ${name}?`,
       "Give up anyway",
       `${mayRun}. This marks it as lost at once, but cannot stop it there.`,
     ),
-    drop: danger(
-      "Force the removal?",
+    drop: irreversible(
+      `Force the removal of ${name}?`,
       "Remove anyway",
       `${mayRun}. This cannot stop it there, and its outcome, logs and files are lost.`,
     ),

@@ -4,6 +4,7 @@ import type { Body } from "../../../client/api/endpoint.ts";
 import { precondition } from "../../../client/api/endpoint.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { taskName } from "../../../present/task-name.ts";
 import { refreshAll } from "../../api/events.ts";
 import { api, messageOf } from "../../api/request.ts";
 import { isRestricted } from "../../app/caller.ts";
@@ -31,24 +32,12 @@ export function patchTask(
   return api("PATCH /task/:id", { id }, body, { headers: precondition(revision) });
 }
 
-const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: "nearest" });
-
-function Refusal({ message }: { readonly message: string | undefined }) {
-  if (message === undefined) return null;
-  return (
-    <p ref={reveal} class="notice" data-tone="danger" role="alert">
-      {message}
-    </p>
-  );
-}
-
 export function EditDialog(props: { readonly task: TaskView; readonly onClose: () => void }) {
   const [opened] = useState(() => draftOf(props.task));
   const [draft, setDraft] = useState(opened);
   // The revision that the user has seen. It never moves on without a message.
   const [seen, setSeen] = useState(props.task);
   const [refusal, setRefusal] = useState<{ problems?: Problems; message?: string }>({});
-  const [isBusy, setBusy] = useState(false);
   const form = useFocusOnProblem<HTMLDivElement>(refusal);
   const names = editableOptions(seen, isRestricted());
   const end = describeEnd(seen, draft.options.timeout, now.value, (at) => fullTime.format(at));
@@ -62,8 +51,6 @@ export function EditDialog(props: { readonly task: TaskView; readonly onClose: (
   }
 
   async function save(): Promise<void> {
-    if (isBusy) return;
-    setBusy(true);
     try {
       const changes = changesOf(opened, draft, seen);
       if (Object.keys(changes).length > 0) {
@@ -76,11 +63,16 @@ export function EditDialog(props: { readonly task: TaskView; readonly onClose: (
       const problems = optionProblems(error, draft.options, names);
       setRefusal(problems ? { problems } : { message: await explain(error).catch(messageOf) });
     }
-    setBusy(false);
   }
 
   return (
-    <Dialog title="Edit the task" verb="Save" onClose={props.onClose} onSubmit={() => void save()}>
+    <Dialog
+      title={`Edit ${taskName(seen)}`}
+      verb="Save"
+      onClose={props.onClose}
+      onSubmit={save}
+      error={refusal.message}
+    >
       {/* The first field is a variable's name, which a stray key must not change. */}
       <div ref={form} class="stack task-form task-edit" tabIndex={-1} autofocus>
         {seen.group === null && !isUnderWay(seen) && (
@@ -105,7 +97,6 @@ export function EditDialog(props: { readonly task: TaskView; readonly onClose: (
           />
         </div>
       </div>
-      <Refusal message={refusal.message} />
     </Dialog>
   );
 }

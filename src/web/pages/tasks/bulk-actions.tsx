@@ -5,14 +5,16 @@ import { freesText } from "../../../present/sizes.ts";
 import { api, messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { caller } from "../../app/caller.ts";
+import { Action, type Plan } from "../../ui/action.tsx";
 import { Icon } from "../../ui/icon.tsx";
-import { ask } from "../../ui/overlays.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import {
   bulkBody,
+  leftOutText,
+  nothingText,
   type Outcome,
   runBulk,
   type SendBulk,
-  skipsMembers,
   tasksText,
   type Verb,
   words,
@@ -34,55 +36,60 @@ const incomplete = signal<(Outcome & { readonly verb: Verb }) | undefined>(undef
 
 const send: SendBulk = (body) => api("POST /task/bulk", {}, body);
 
-/** The request, and the reasons for which it can leave a task out. */
-function planOf(verb: Verb, filter: Filter) {
-  const { past, unfit } = words[verb];
-  const isOwnOnly = caller.value?.own;
-  const reasons = [
-    isOwnOnly && "not yours",
-    skipsMembers(verb, filter) && `members, which are ${past} only with their group`,
-    unfit,
-  ];
-  return {
-    body: bulkBody(verb, isOwnOnly ? changed(filter, { mine: "true" }) : filter),
-    unfit: reasons.filter(Boolean).join(", or "),
-  };
-}
-
 function othersText(count = 0): string {
   if (count === 0) return "";
   return `${tasksText(count)} ${count === 1 ? "belongs to someone else" : "belong to others"}. `;
 }
 
-/**
- * Asks the user, and then changes the tasks of `filter`, of which `selected` were chosen. Returns
- * the message for a success. @throws if the action applies to none of them
- */
-export async function changeTasks(
-  verb: Verb,
-  { filter, selected }: { readonly filter: Filter; readonly selected: number },
-  onDone?: () => void,
-): Promise<string | undefined> {
+interface BulkActionProps {
+  readonly verb: Verb;
+  readonly filter: Filter;
+  /** How many tasks the user chose. The action may not apply to all of them. */
+  readonly selected: number;
+  readonly onDone?: () => void;
+}
+
+const icons = { retry: "retry", cancel: "stop", remove: "trash" } as const;
+
+/** A button that asks, and then changes the tasks of `filter`. */
+export function BulkAction(props: BulkActionProps) {
+  const { verb } = props;
+  return (
+    <Action
+      label={words[verb].label}
+      icon={icons[verb]}
+      scope="submit"
+      isIrreversible={verb !== "retry"}
+      plan={() => planOf(props)}
+    />
+  );
+}
+
+/** @throws if the action applies to none of the tasks */
+async function planOf({ verb, filter, selected, onDone }: BulkActionProps): Promise<Plan> {
   const { label, past } = words[verb];
-  const { body, unfit } = planOf(verb, filter);
+  const isOwnOnly = caller.value?.own === true;
+  const asked = { verb, filter, isOwnOnly };
+  const body = bulkBody(verb, isOwnOnly ? changed(filter, { mine: "true" }) : filter);
   const { matched, others, frees } = body ? await send({ ...body, dryRun: true }) : { matched: 0 };
-  if (body === undefined || matched === 0) throw new Error(`Nothing to ${verb}: ${unfit}.`);
-  const leftOut = selected > matched ? ` ${tasksText(selected - matched)} left out: ${unfit}.` : "";
+  if (body === undefined || matched === 0) throw new Error(nothingText(asked, selected));
+  const leftOut = selected > matched ? ` ${leftOutText(asked, selected - matched)}` : "";
   const space = frees ? ` It ${freesText(frees)}.` : "";
-  const isConfirmed = await ask({
+  const confirm = {
     title: `${label} ${tasksText(matched)}?`,
     text: othersText(others) + consequences[verb] + space + leftOut,
     verb: `${label} ${tasksText(matched)}`,
-    isDangerous: verb !== "retry",
-  });
-  if (!isConfirmed) return undefined;
-  const outcome = await runBulk(send, body, matched);
-  const isComplete = outcome.failures.length + outcome.left === 0;
-  incomplete.value = isComplete ? undefined : { ...outcome, verb };
-  if (outcome.error === undefined) onDone?.();
-  const changedMeanwhile = matched - outcome.done;
-  const late = changedMeanwhile > 0 ? ` ${tasksText(changedMeanwhile)} no longer matched.` : "";
-  return isComplete ? `${tasksText(outcome.done)} ${past}.${leftOut}${late}` : undefined;
+  };
+  const run = async (): Promise<string | undefined> => {
+    const outcome = await runBulk(send, body, matched);
+    const isComplete = outcome.failures.length + outcome.left === 0;
+    incomplete.value = isComplete ? undefined : { ...outcome, verb };
+    if (outcome.error === undefined) onDone?.();
+    const changedMeanwhile = matched - outcome.done;
+    const late = changedMeanwhile > 0 ? ` ${tasksText(changedMeanwhile)} no longer matched.` : "";
+    return isComplete ? `${tasksText(outcome.done)} ${past}.${leftOut}${late}` : undefined;
+  };
+  return { confirm, run };
 }
 
 /** Lists what the last action could not change, until the user dismisses it or leaves the page. */
@@ -100,14 +107,18 @@ export function BulkReport() {
           {failures.length > 0 && ` ${tasksText(failures.length)} could not be ${past}.`}
           {left > 0 && ` ${tasksText(left)} may not have been ${past}.`}
         </strong>
-        {error !== undefined && <p>{messageOf(error)}</p>}
+        {error !== undefined && (
+          <p>
+            <NodeText text={messageOf(error)} />
+          </p>
+        )}
         <ul>
           {failures.slice(0, failuresShownMax).map(({ id, error: why }) => (
             <li key={id}>
               <a class="mono" href={link("tasks", id)}>
                 {id.slice(0, 8)}
               </a>{" "}
-              {why.replace(`${id} `, "")}
+              <NodeText text={why.replace(`${id} `, "")} />
             </li>
           ))}
           {failures.length > failuresShownMax && (

@@ -19,10 +19,45 @@ export interface Outcome {
 }
 
 export const words = {
-  cancel: { label: "Cancel", past: "cancelled", unfit: "already ended" },
-  retry: { label: "Retry", past: "retried", unfit: "not failed or cancelled, or already retried" },
-  remove: { label: "Remove", past: "removed", unfit: "already removed" },
+  cancel: {
+    label: "Cancel",
+    past: "cancelled",
+    rule: "A task that has ended cannot be cancelled.",
+  },
+  retry: {
+    label: "Retry",
+    past: "retried",
+    rule: "Only a task that failed or was cancelled can be retried, and only once. To run it again, retry its latest retry.",
+  },
+  remove: { label: "Remove", past: "removed", rule: "A task may have been removed already." },
 } as const;
+
+interface Asked {
+  readonly verb: Verb;
+  readonly filter: Filter;
+  /** The caller's token may change only its own tasks. */
+  readonly isOwnOnly: boolean;
+}
+
+/** The rules by which an action leaves a task out. A dry run does not say which one applied. */
+function rulesText({ verb, filter, isOwnOnly }: Asked): string {
+  const { past, rule } = words[verb];
+  const rules = [
+    rule,
+    skipsMembers(verb, filter) && `A member is ${past} only with its group.`,
+    isOwnOnly && "You can change only your own tasks.",
+  ];
+  return rules.filter(Boolean).join(" ");
+}
+
+export function nothingText(asked: Asked, selected: number): string {
+  const subject = selected === 1 ? "This task cannot" : `None of these ${tasksText(selected)} can`;
+  return `${subject} be ${words[asked.verb].past}. ${rulesText(asked)}`;
+}
+
+export function leftOutText(asked: Asked, count: number): string {
+  return `${tasksText(count)} ${count === 1 ? "is" : "are"} left out. ${rulesText(asked)}`;
+}
 
 export function tasksText(count: number): string {
   return `${count.toLocaleString("en")} ${count === 1 ? "task" : "tasks"}`;
@@ -43,7 +78,7 @@ export function bulkBody(action: Verb, filter: Filter): BulkBody | undefined {
 }
 
 /** A member is retried or removed only with its group. */
-export function skipsMembers(action: Verb, filter: Filter): boolean {
+function skipsMembers(action: Verb, filter: Filter): boolean {
   return action !== "cancel" && isOn(filter, "members");
 }
 

@@ -3,13 +3,12 @@ import { hasFailed } from "../../../core/task/state.ts";
 import { useOwners } from "../../api/use-owners.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { useToggleParameter } from "../../app/parameters.ts";
-import { Action } from "../../ui/action.tsx";
 import { StateBadge } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { TaskTable } from "../../ui/task-table.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
-import { changeTasks } from "./bulk-actions.tsx";
+import { BulkAction } from "./bulk-actions.tsx";
 import { tasksText } from "./bulk.ts";
 import { FilterBar } from "./filter-bar.tsx";
 import { changed, fieldsOf, type Filter, isOn, valueOf } from "./filter.ts";
@@ -66,8 +65,7 @@ function keyOf({ type, state, reason }: FailureGroup): string {
 function Group({ group, canRetry }: { readonly group: FailureGroup; readonly canRetry: boolean }) {
   const { type, state, reason, lastFailedAt, ids } = group;
   const [isOpen, toggle] = useToggleParameter("open", keyOf(group));
-  const retry = () =>
-    changeTasks("retry", { filter: changed([], { ids: ids.join() }), selected: ids.length });
+  const filter = changed([], { ids: ids.join() });
   return (
     <section class="tasks-failure" aria-label={`${type}: ${reason}`}>
       <div class="tasks-failure-head">
@@ -84,7 +82,7 @@ function Group({ group, canRetry }: { readonly group: FailureGroup; readonly can
             <StateBadge state={state} />
           </span>
         </button>
-        {canRetry && <Action label="Retry" icon="retry" scope="submit" run={retry} />}
+        {canRetry && <BulkAction verb="retry" filter={filter} selected={ids.length} />}
       </div>
       {isOpen && <Examples ids={ids} />}
     </section>

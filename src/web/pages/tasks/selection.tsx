@@ -1,8 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 
-import { Action } from "../../ui/action.tsx";
-import { changeTasks } from "./bulk-actions.tsx";
-import { words } from "./bulk.ts";
+import { BulkAction } from "./bulk-actions.tsx";
 import { changed, type Filter, valueOf } from "./filter.ts";
 import type { Listed } from "./row-window.ts";
 
@@ -53,8 +51,6 @@ interface SelectionBarProps {
   readonly onDone: () => void;
 }
 
-const icons = { retry: "retry", cancel: "stop", remove: "trash" } as const;
-
 export function SelectionBar({ selection, filter, before, matching, onDone }: SelectionBarProps) {
   const { chosen } = selection;
   const selected = chosen === "all" ? matching : chosen.size;
@@ -83,13 +79,7 @@ export function SelectionBar({ selection, filter, before, matching, onDone }: Se
       )}
       <span class="row">
         {verbs.map((verb) => (
-          <Action
-            key={verb}
-            label={words[verb].label}
-            icon={icons[verb]}
-            scope="submit"
-            run={() => changeTasks(verb, target, onDone)}
-          />
+          <BulkAction key={verb} verb={verb} {...target} onDone={onDone} />
         ))}
         <button type="button" class="button quiet" onClick={() => selection.set([])}>
           Clear

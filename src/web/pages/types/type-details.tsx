@@ -11,11 +11,12 @@ import { api } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onNodes, useQuery } from "../../api/use-query.ts";
 import { can, isRestricted } from "../../app/caller.ts";
-import { Action } from "../../ui/action.tsx";
+import { Action, type Plan } from "../../ui/action.tsx";
 import { CopyButton } from "../../ui/copy.tsx";
 import { dataLinks } from "../../ui/data-links.tsx";
 import { Icon } from "../../ui/icon.tsx";
-import { ask, toast } from "../../ui/overlays.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
+import { toast } from "../../ui/overlays.tsx";
 import { Card, Facts, Page } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { WorkflowGraph } from "../group/graph.tsx";
@@ -89,17 +90,23 @@ function Actions({ type }: TypeProps) {
   const { route } = useLocation();
   const { name, source, overridesCluster, valid } = type;
 
-  async function remove(): Promise<string | undefined> {
+  async function planRemoval(): Promise<Plan> {
     const plan = await api("DELETE /task_type/:name", { name, dryRun: true });
     const schedules = plan.schedules.map((schedule) => schedule.name).join(", ");
     const text = [
       "Only nodes with their own file of this name can run it afterwards",
       ...(schedules === "" ? [] : [`This also deletes its schedules: ${schedules}`]),
-      ...plan.warnings,
     ].join(". ");
     const title = `Remove ${name} from the cluster?`;
-    if (!(await ask({ title, text: `${text}.`, verb: "Remove", isDangerous: true })))
-      return undefined;
+    const details = plan.warnings.map((warning) => (
+      <p key={warning} class="notice" data-tone="warning">
+        <NodeText text={warning} />
+      </p>
+    ));
+    return { confirm: { title, text: `${text}.`, details, verb: "Remove" }, run: remove };
+  }
+
+  async function remove(): Promise<string> {
     await api("DELETE /task_type/:name", { name });
     route(link("types"));
     return `Removed ${name} from the cluster.`;
@@ -125,7 +132,7 @@ function Actions({ type }: TypeProps) {
         </a>
       )}
       {(source === "cluster" || overridesCluster) && (
-        <Action label="Remove" icon="trash" scope="admin" run={remove} />
+        <Action label="Remove" icon="trash" scope="admin" isIrreversible plan={planRemoval} />
       )}
     </>
   );
