@@ -1,12 +1,20 @@
 import { useState } from "preact/hooks";
 
+import { BlanketError } from "../../core/errors.ts";
 import { api, messageOf } from "../api/request.ts";
 import { wasRejected } from "../api/token.ts";
 import logo from "../logo.svg";
 import { Command } from "../ui/copy.tsx";
+import { ErrorNotice } from "../ui/node-text.tsx";
+import { useBusy } from "../ui/use-busy.ts";
 import { signInWith } from "./sign-out.tsx";
 
+/** The node's own message gives advice for its command line. */
+const refused =
+  "This token is invalid, has expired or was revoked. Check that you pasted all of it, or create a new one as shown below.";
+
 export function SignIn() {
+  const [isBusy, once] = useBusy();
   const [problem, setProblem] = useState(
     wasRejected ? "Your token has expired or was revoked." : undefined,
   );
@@ -20,7 +28,8 @@ export function SignIn() {
       await api("GET /whoami", {}, undefined, { headers, withoutToken: true });
       await signInWith(value, fields.has("remember") ? "remembered" : "tab");
     } catch (error) {
-      setProblem(messageOf(error));
+      const isRefused = error instanceof BlanketError && error.code === "TOKEN_INVALID";
+      setProblem(isRefused ? refused : messageOf(error));
     }
   }
 
@@ -30,7 +39,8 @@ export function SignIn() {
         class="card stack"
         onSubmit={(event) => {
           event.preventDefault();
-          void signIn(event.currentTarget);
+          const form = event.currentTarget;
+          void once(() => signIn(form));
         }}
       >
         <img src={logo} alt="" width="36" height="36" />
@@ -42,16 +52,14 @@ export function SignIn() {
           Access token
           <input name="token" type="password" autocomplete="current-password" required autofocus />
         </label>
-        {problem !== undefined && (
-          <p class="notice" data-tone="danger" role="alert">
-            {problem}
-          </p>
-        )}
+        <ErrorNotice error={problem} />
         <label class="check">
           <input name="remember" type="checkbox" />
           Remember on this device
         </label>
-        <button class="button primary">Sign in</button>
+        <button class="button primary" aria-busy={isBusy} aria-disabled={isBusy}>
+          Sign in
+        </button>
         <p class="muted">To create a token, run this on a machine of the cluster:</p>
         <Command text="blanket token create --scope submit --name web" />
         <p class="muted">

@@ -113,6 +113,7 @@ test("a refused token takes its drafts, but not another tab's token", async ({ o
   await page.getByLabel("Access token").fill("mistyped");
   await button(page, "Sign in").click();
   await page.getByRole("alert").getByText("invalid").waitFor();
+  expect(await page.getByRole("alert").innerText()).not.toMatch(/`|blanket context/);
   await other.reload();
   await button(other, "Sign out").waitFor();
   await signIn(page, late.token);
