@@ -20,6 +20,8 @@ export interface WorkerView {
   readonly node: string;
   readonly tags: readonly string[];
   readonly state: WorkerState;
+  /** It is `running`, and will be `paused` when its task ends. */
+  readonly isPausing?: true;
   /** The id of the task that it is running. */
   readonly task: string | null;
   /** Process id of its node's daemon, for compatibility with the original Blanket. */

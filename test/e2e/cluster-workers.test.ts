@@ -53,6 +53,8 @@ test("a worker of the other node is drained, which waits for its task, and resta
   const { workerId } = await otter.reaches(id, "RUNNING");
   const drain = cli.start(["worker", "drain", workerId, "--json"]);
   await new Promise((resolve) => drain.child.stderr?.once("data", resolve));
+  expect(await cli.output("worker", "pause", workerId)).toContain("pauses after its task");
+  expect(await cli.output("ls", "workers")).toMatch(new RegExp(`${workerId} .*running,pausing`));
   await otter.request("PUT", `/task/${id}/cancel`);
   const { out, err } = await drain.ended;
   expect(err).toContain(`${workerId} is still running`);

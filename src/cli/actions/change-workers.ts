@@ -30,14 +30,19 @@ export async function changeWorkers(
   const act = async (id: string): Promise<string> => {
     const worker = await (change === "drain" ? drain(client, id) : client.changeWorker(id, change));
     if (json === true) return asJson(worker);
-    return quiet === true ? `${worker.id}\n` : `${worker.id} ${sentences[change]}\n`;
+    return quiet === true ? `${worker.id}\n` : `${worker.id} ${outcomeOf(change, worker)}\n`;
   };
   // Run concurrently, so that no worker keeps claiming tasks while another one drains.
   await forEachId(ids, act, ids.length);
 }
 
+function outcomeOf(change: keyof typeof sentences, { task }: WorkerView): string {
+  if (change === "pause" && task !== null) return `pauses after its task ${shortId(task)}`;
+  return sentences[change];
+}
+
 async function drain(client: Client, id: string): Promise<WorkerView> {
-  // A worker that takes no tasks cannot be paused.
+  // A stopping worker cannot be paused, but takes no tasks either.
   const paused = await client.changeWorker(id, "pause").catch(undefinedIf("TRANSITION_ILLEGAL"));
   let worker = paused ?? (await client.worker(id));
   if (worker.task === null) return worker;

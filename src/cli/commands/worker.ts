@@ -48,7 +48,7 @@ export class Worker extends Command {
   static override summary = "Add, pause, resume or drain workers.";
   static override description = [
     "A worker runs one task at a time, and only tasks whose tags it has. Each node starts one worker per slot. Without arguments, this command adds more workers and keeps them until you press Ctrl-C. If the node restarts, the command adds them again.",
-    "`pause` stops a worker from accepting tasks. `drain` pauses it and waits for its current task to end. `resume` undoes both. `restart` is like `resume`, but also succeeds if the worker is not paused. None of these actions stops a running task.",
+    "`pause` stops a worker from accepting tasks, even after a restart of its node. `drain` pauses it and waits for its current task to end. `resume` undoes both. `restart` is like `resume`, but also succeeds if the worker is not paused. None of these actions stops a running task.",
   ].join("\n\n");
   static override usage = "worker [pause|resume|restart|drain ID…]";
   static override examples = [

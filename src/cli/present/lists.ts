@@ -98,7 +98,7 @@ function isUnrunnable(
   );
   return !workers.some(
     (worker) =>
-      (worker.state === "idle" || worker.state === "running") &&
+      (worker.state === "idle" || (worker.state === "running" && !worker.isPausing)) &&
       holders.has(worker.node) &&
       tags.every((tag) => worker.tags.includes(tag)),
   );
@@ -153,7 +153,7 @@ export function renderWorkers(workers: readonly WorkerView[], screen: ListScreen
   const rows = workers.map((worker) => [
     worker.id,
     worker.node,
-    { text: worker.state, colour: worker.state === "running" ? ("green" as const) : undefined },
+    workerStateCell(worker),
     worker.task === null ? "-" : shortId(worker.task),
     worker.kind,
     ...ifWide(screen, age(worker.startedAt, screen.now)),
@@ -161,6 +161,11 @@ export function renderWorkers(workers: readonly WorkerView[], screen: ListScreen
   ]);
   const more = ifWide(screen, "AGE");
   return renderTable(["ID", "NODE", "STATE", "TASK", "KIND", ...more, "TAGS"], rows, screen);
+}
+
+function workerStateCell({ state, isPausing }: WorkerView) {
+  if (isPausing) return { text: `${state},pausing`, colour: "yellow" as const };
+  return { text: state, colour: state === "running" ? ("green" as const) : undefined };
 }
 
 /** Minimum terminal width for the VERSION column. */

@@ -12,6 +12,9 @@ export const Worker = Type.Object(
     node: Type.String({ description: "The name of its node.", examples: ["rabbit"] }),
     tags: Type.Array(Type.String({ examples: ["linux"] })),
     state: Type.Enum(workerStates),
+    isPausing: Type.Optional(
+      Type.Literal(true, { description: "It is running, and will be paused when its task ends." }),
+    ),
     task: Type.Union([Type.String(), Type.Null()], {
       description: "The id of the task that it is running.",
     }),
@@ -135,8 +138,14 @@ const changesWorker = <Action extends string>(action: Action, summary: string) =
   }) as const satisfies Route;
 
 export const stopWorker = changesWorker("stop", "Stop a worker after its current task.");
-export const pauseWorker = changesWorker("pause", "Pause a worker so that it takes no new tasks.");
-export const resumeWorker = changesWorker("resume", "Resume a worker that is paused or stopping.");
+export const pauseWorker = changesWorker(
+  "pause",
+  "Pause a worker so that it takes no new tasks, even after a restart of its node.",
+);
+export const resumeWorker = changesWorker(
+  "resume",
+  "Resume a worker that is paused, pausing or stopping.",
+);
 export const restartWorker = changesWorker(
   "restart",
   "Resume a worker. Unlike `resume`, this also succeeds if the worker is already active.",

@@ -226,6 +226,7 @@ const worker = Type.Object({
     Type.Literal("paused"),
     Type.Literal("stopping"),
   ]),
+  isPausing: Type.Optional(Type.Literal(true)),
   task: Type.Union([text, Type.Null()]),
   pid: Type.Integer(),
   startedTs: Type.Number(),

@@ -33,6 +33,7 @@ import type { JournalEntry } from "./journal.ts";
  * - `name`: the name under which the node was admitted
  * - `formerId`: the identity that damage replaced, until this node has met a member
  * - `workerNumber`: the last number assigned to a user's worker
+ * - `pausedSlots`: the ids of the node's own slots that are paused, one on each line
  * - `cordoned`, `draining`, `leaving`, `synced`: 0 or 1
  * - `keysSealed`: the last key-space epoch that this node sealed
  * - `summaries`: the start up to which `summary` and `changed` are complete

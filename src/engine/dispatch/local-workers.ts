@@ -61,11 +61,10 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
     assertReady(deps);
     const worker = workers.find(idOrPrefix);
     assertCanSetPaused(worker, paused);
-    worker.stopping = false;
-    worker.paused = paused;
+    workers.setPaused(worker, paused);
     if (paused) deps.claimAhead.withdraw();
-    workers.refresh(worker);
-    const operations = storedOperations([worker]);
+    const operations =
+      worker.kind === "node" ? [pausedSlotsWrite(workers)] : storedOperations([worker]);
     if (operations.length > 0) await store.write(operations);
     announce();
     picker.pick();
@@ -108,11 +107,13 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
 }
 
 function toWorkerView({ name, daemonPid }: EngineOptions, worker: Slot): WorkerView {
+  const state = workerState(worker);
   return {
     id: worker.id,
     node: name,
     tags: worker.tags,
-    state: workerState(worker),
+    state,
+    ...(state === "running" && worker.paused && { isPausing: true }),
     task: worker.task ?? null,
     pid: daemonPid,
     startedTs: Math.floor(worker.createdAt / 1_000),
@@ -137,6 +138,15 @@ function assertCapacity({ options, workers }: LocalWorkersDeps, count: number): 
   );
 }
 
+function pausedSlotsWrite(workers: Workers): StoreOperation {
+  return {
+    kind: "put",
+    table: "meta",
+    key: "pausedSlots",
+    value: workers.pausedSlots().join("\n"),
+  };
+}
+
 /** Only user-added workers are stored. The node's own slots are recreated on every start. */
 function storedOperations(workers: readonly Worker[]): readonly StoreOperation[] {
   const added = workers.filter(({ kind }) => kind === "added");
@@ -147,13 +157,14 @@ function storedOperations(workers: readonly Worker[]): readonly StoreOperation[]
 }
 
 /**
- * A stopping worker can be resumed, unless it is attached or external: its client may be gone, and
+ * A second pause changes nothing. A stopping worker can be resumed, unless it is attached or external: its client may be gone, and
  * then nothing would ever stop it.
  * @throws TRANSITION_ILLEGAL
  */
 function assertCanSetPaused(worker: Worker, paused: boolean): void {
   const isOurs = worker.kind === "node" || worker.kind === "added";
-  if (worker.stopping ? isOurs && !paused : worker.paused !== paused) return;
+  const isAllowed = worker.stopping ? isOurs && !paused : paused || worker.paused;
+  if (isAllowed) return;
   const state = workerState(worker);
   throw new BlanketError(
     "TRANSITION_ILLEGAL",

@@ -75,6 +75,12 @@ export interface Workers {
   forAdopted(journal: JournalStarting, takesSlot: boolean): Worker | undefined;
   /** Adds a worker that was read from the store, unless it already exists. */
   restore(stored: StoredWorker): void;
+  /** Also ends a pending stop. */
+  setPaused(worker: Worker, paused: boolean): void;
+  /** The paused ones of the node's own slots, including those that do not exist now. */
+  pausedSlots(): readonly string[];
+  /** Replaces them with those that were read from the store. */
+  restorePausedSlots(ids: readonly string[]): void;
   remove(worker: Worker): void;
   /** Marks the worker as busy with the task, and takes the attempt's resources. */
   occupy(worker: Worker, task: TaskId, reserved?: Reservation): void;
@@ -83,7 +89,7 @@ export interface Workers {
    * another task, which can happen after the store was reloaded.
    */
   release(worker: Worker, task: TaskId): void;
-  /** Call this after changing `paused`, `stopping` or `isPolling`. */
+  /** Call this after changing `stopping` or `isPolling`. */
   refresh(worker: Worker): void;
   /** While the keeper has a problem, only workers that need no keeper accept tasks. */
   setKeeperProblem(problem: string | undefined): void;
@@ -123,6 +129,8 @@ interface State extends Obstacles {
   readonly surplus: Set<Worker>;
   /** Includes those that a user has since removed. */
   gpuSlotsMade?: number;
+  /** By id, because a GPU slot is made only once its card is detected. */
+  pausedSlots: Set<string>;
 }
 
 export function createWorkers(options: EngineOptions): Workers {
@@ -130,10 +138,20 @@ export function createWorkers(options: EngineOptions): Workers {
   const groups = new Map<string, SlotGroup>();
   const ledger = createLedger(options.capacity ?? noCapacity);
   const surplus = new Set<Worker>();
-  const state: State = { options, ledger, workers, groups, surplus, offers: [], number: 0 };
+  const state: State = {
+    options,
+    ledger,
+    workers,
+    groups,
+    surplus,
+    offers: [],
+    number: 0,
+    pausedSlots: new Set(),
+  };
   const list = (): Slot[] => [...workers.values()].filter(isSlot);
   return {
     ...driverMethods(state),
+    ...pauseMethods(state),
     ledger,
     roomOf: (group) => roomOf(group, ledger.room()),
     acceptsTasks: (worker) => acceptsTasks(state, worker),
@@ -191,6 +209,29 @@ export function createWorkers(options: EngineOptions): Workers {
     summary: () => summaries(state).filter(({ driver }) => !driver),
     total: () => countSlots(state, "members") - surplus.size,
     free: () => countSlots(state, "free"),
+  };
+}
+
+function pauseMethods(
+  state: State,
+): Pick<Workers, "setPaused" | "pausedSlots" | "restorePausedSlots"> {
+  return {
+    setPaused(worker, paused) {
+      worker.stopping = false;
+      worker.paused = paused;
+      if (!paused) state.pausedSlots.delete(worker.id);
+      else if (worker.kind === "node") state.pausedSlots.add(worker.id);
+      refresh(state, worker);
+    },
+    pausedSlots: () => [...state.pausedSlots],
+    restorePausedSlots(ids) {
+      state.pausedSlots = new Set(ids);
+      for (const worker of state.workers.values()) {
+        if (worker.kind !== "node") continue;
+        worker.paused = state.pausedSlots.has(worker.id);
+        refresh(state, worker);
+      }
+    },
   };
 }
 
@@ -258,10 +299,11 @@ function isOwnSlot({ kind, group }: Worker): boolean {
 function growGpuSlots(state: State, count: number, createdAt: number): void {
   const { name, tags, hasGpuSlots } = state.options;
   if (!hasGpuSlots) return;
-  const facts = { kind: "node", tags, createdAt, external: undefined, paused: false } as const;
+  const facts = { kind: "node", tags, createdAt, external: undefined } as const;
   for (let number = (state.gpuSlotsMade ?? 0) + 1; number <= count; number += 1) {
     state.gpuSlotsMade = number;
-    put(state, gpuSlotId(name, number), facts, { isForGpus: true });
+    const id = gpuSlotId(name, number);
+    put(state, id, { ...facts, paused: state.pausedSlots.has(id) }, { isForGpus: true });
   }
 }
 

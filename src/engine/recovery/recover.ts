@@ -89,6 +89,8 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
   for await (const { value } of store.scan("worker")) {
     if (value !== undefined) workers.restore(value);
   }
+  const [pausedSlots = ""] = await store.getMany("meta", ["pausedSlots"]);
+  workers.restorePausedSlots(String(pausedSlots).split("\n").filter(Boolean));
   for await (const { key, value } of store.scan("gone")) {
     if (value !== undefined) gone.load(key, value);
   }

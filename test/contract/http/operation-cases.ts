@@ -254,7 +254,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
   "PUT /worker/{id}/pause": {
     right: ["/worker/rabbit-62/pause", 200],
     wrong: ["/worker/otter-1/pause", "WORKER_UNKNOWN"],
-    boundary: ["/worker/rabbit-62/pause", "TRANSITION_ILLEGAL"],
+    boundary: ["/worker/rabbit-62/pause", 200],
     other: ["/worker/rabbit-61/pause", 200],
   },
   "PUT /worker/{id}/resume": {

@@ -13,7 +13,7 @@ export const workerCases = {
   "worker pause": {
     right: ["blanket worker pause $WORKER", 0],
     wrong: ["blanket worker pause", 2],
-    boundary: ["blanket worker pause $RESTING", 5],
+    boundary: ["blanket worker pause $RESTING", 0],
   },
   "worker restart": {
     right: ["blanket worker restart $RESTING", 0],

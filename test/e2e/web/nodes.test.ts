@@ -38,6 +38,10 @@ test("a node gets a worker and is drained", { tags: ["smoke"] }, async ({ open, 
   });
   await worker.getByRole("link", { name: "last one" }).waitFor();
   await worker.getByRole("cell", { name: /^[\d.]+ [KM]B$/ }).waitFor();
+  await worker.getByRole("button", { name: "Pause" }).click();
+  await worker.getByText("Pauses after this task").waitFor();
+  await worker.getByRole("button", { name: "Resume" }).click();
+  await worker.getByText("Pauses after this task").waitFor({ state: "detached" });
   await page.getByText("CPUs reserved").waitFor();
   await page.getByText(/^memory.*enforced/).waitFor();
 

@@ -148,6 +148,11 @@ function WorkerRow(props: {
         <Badge tone={tone} icon={icon}>
           {text}
         </Badge>
+        {worker.isPausing && (
+          <small class="nodes-pausing" data-tone="warning">
+            Pauses after this task
+          </small>
+        )}
       </td>
       <td class="nodes-worker" title={worker.id}>
         {worker.id}
@@ -178,13 +183,14 @@ function WorkerRow(props: {
   );
 }
 
-function WorkerActions({ worker: { id, state, kind } }: { readonly worker: WorkerView }) {
+function WorkerActions({ worker }: { readonly worker: WorkerView }) {
+  const { id, state, kind, isPausing } = worker;
   const change = (verb: "pause" | "resume" | "stop") => async () => {
     await api(`PUT /worker/:id/${verb}`, { id });
     return undefined;
   };
-  const isActive = state === "idle" || state === "running";
-  const isResumable = state === "paused" || kind === "node" || kind === "added";
+  const isActive = state === "idle" || (state === "running" && !isPausing);
+  const isResumable = state !== "stopping" || kind === "node" || kind === "added";
   const confirm = {
     title: `Stop the worker ${id}?`,
     text: `It finishes its current task, and is then removed${kind === "node" ? " until the node restarts" : ""}.`,

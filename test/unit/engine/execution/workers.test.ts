@@ -126,20 +126,32 @@ describe("a paused worker", () => {
   it("finishes its task, takes no other, and goes on when it is resumed", async () => {
     const running = await world.submit({});
     const waiting = await world.submit({});
-    expect((await control.pauseWorker("rabbit-1")).state).toBe("running");
+    const pending = { state: "running", isPausing: true };
+    expect(await control.pauseWorker("rabbit-1")).toMatchObject(pending);
+    expect(await control.pauseWorker("rabbit-1")).toMatchObject(pending);
     world.runner.end(running.id);
     await settle();
     expect((await control.worker("rabbit-1")).state).toBe("paused");
+    expect(await control.worker("rabbit-1")).not.toHaveProperty("isPausing");
     expect((await world.find(waiting.id)).reason).toBe("no live node accepts tasks");
     expect((await control.resumeWorker("rabbit-1")).state).toBe("running");
     expect((await world.reaches(waiting.id, "RUNNING")).workerId).toBe("rabbit-1");
   });
 
-  it("is refused what it is already, and what it can't be any more", async () => {
+  it("takes the next task if it is resumed before its task has ended", async () => {
+    const running = await world.submit({});
+    const waiting = await world.submit({});
+    await control.pauseWorker("rabbit-1");
+    expect(await control.resumeWorker("rabbit-1")).not.toHaveProperty("isPausing");
+    world.runner.end(running.id);
+    await world.reaches(waiting.id, "RUNNING");
+  });
+
+  it("can be paused again, but an active one cannot be resumed, nor a stopping one paused", async () => {
     const illegal = { code: "TRANSITION_ILLEGAL" };
     await expect(control.resumeWorker("rabbit-1")).rejects.toMatchObject(illegal);
     await control.pauseWorker("rabbit-1");
-    await expect(control.pauseWorker("rabbit-1")).rejects.toMatchObject(illegal);
+    expect((await control.pauseWorker("rabbit-1")).state).toBe("paused");
     await control.resumeWorker("rabbit-1");
     await world.submit({});
     await control.stopWorker("rabbit-1");
@@ -162,13 +174,39 @@ describe("a paused worker", () => {
     await expect(control.resumeWorker(held)).rejects.toMatchObject({ code: "TRANSITION_ILLEGAL" });
   });
 
-  it("that was added stays paused over a restart; a slot of the node does not", async () => {
+  it("stays paused over restarts until it is resumed", async () => {
     const id = await addOne();
     await control.pauseWorker(id);
     await control.pauseWorker("rabbit-1");
     await restart();
     expect((await control.worker(id)).state).toBe("paused");
+    expect((await control.worker("rabbit-1")).state).toBe("paused");
+    await control.resumeWorker("rabbit-1");
+    await restart();
     expect((await control.worker("rabbit-1")).state).toBe("idle");
+  });
+
+  it("keeps a pending pause over a restart, and starts no waiting task", async () => {
+    const running = await world.submit({});
+    const waiting = await world.submit({});
+    await control.pauseWorker("rabbit-1");
+    await restart();
+    expect(await control.worker("rabbit-1")).toMatchObject({ task: running.id, isPausing: true });
+    world.runner.end(running.id);
+    await settle();
+    expect((await world.find(waiting.id)).state).toBe("WAITING");
+  });
+
+  it("is a slot of the node that is as on disk after a failed write", async () => {
+    const failed = { code: "STORE_UNAVAILABLE" };
+    setFault("batch", diskFull);
+    await expect(control.pauseWorker("rabbit-1")).rejects.toMatchObject(failed);
+    await comesBack();
+    expect((await control.worker("rabbit-1")).state).toBe("idle");
+    failAfterBatch(diskFull);
+    await expect(control.pauseWorker("rabbit-1")).rejects.toMatchObject(failed);
+    await comesBack();
+    expect((await control.worker("rabbit-1")).state).toBe("paused");
   });
 });
 

@@ -88,6 +88,14 @@ it("accepts only GPU tasks while its other slots are paused", async () => {
   await run(1);
 });
 
+it("keeps a GPU slot paused over a restart", async () => {
+  await start();
+  await world.engine.control.pauseWorker("rabbit-gpuslot2");
+  world = await world.restart();
+  const paused = (await world.engine.control.workers()).filter(({ state }) => state === "paused");
+  expect(paused.map(({ id }) => id)).toEqual(["rabbit-gpuslot2"]);
+});
+
 it("does not blame a task in a GPU slot for the wait of a plain one", () => {
   const group = { node: "rabbit", tags: new Set<string>(), total: 1, free: 0 };
   const groups = [group, { ...group, isForGpus: true }];
