@@ -8,6 +8,7 @@ import type {
 } from "../core/schedule/view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { apiOf } from "./api/call.ts";
+import { precondition } from "./api/endpoint.ts";
 import type { Http } from "./http.ts";
 import { type TaskQuery } from "./task-query.ts";
 import { type TaskSecrets, withSecretValues } from "./task-secrets.ts";
@@ -43,6 +44,11 @@ export interface NewSchedule extends Partial<
 }
 
 export type ScheduleEdit = MergePatch<NewSchedule>;
+
+export interface ScheduleEditOptions {
+  /** Fail with TASK_CHANGED unless the schedule still has this `revision`. */
+  readonly revision?: number;
+}
 
 export interface SavedSchedule extends ScheduleView {
   readonly result: "created" | "changed" | "unchanged";
@@ -81,7 +87,11 @@ export interface ScheduleRequests {
     schedule: NewSchedule,
     options?: { readonly replace?: boolean },
   ): Promise<SavedSchedule>;
-  editSchedule(name: string, edit: ScheduleEdit): Promise<SavedSchedule>;
+  editSchedule(
+    name: string,
+    edit: ScheduleEdit,
+    options?: ScheduleEditOptions,
+  ): Promise<SavedSchedule>;
   removeSchedule(name: string): Promise<ScheduleView>;
   /** Starts a run now. Returns one task, or one for each of the schedule's nodes. */
   runSchedule(name: string): Promise<readonly TaskView[]>;
@@ -102,9 +112,9 @@ export function scheduleRequests(http: Http): ScheduleRequests {
         { name, replace },
         { ...schedule, task: withSecretValues(schedule.task) },
       ),
-    editSchedule(name, { task, ...edit }) {
+    editSchedule(name, { task, ...edit }, { revision } = {}) {
       const body = { ...edit, ...(task !== undefined && { task: task && withSecretValues(task) }) };
-      return api("PATCH /schedule/:name", { name }, body);
+      return api("PATCH /schedule/:name", { name }, body, { headers: precondition(revision) });
     },
     removeSchedule: (name) => api("DELETE /schedule/:name", { name }),
     runSchedule: (name) => api("POST /schedule/:name/run", { name }),

@@ -18,6 +18,7 @@ import {
   type NewSchedule,
   type SavedSchedule,
   type ScheduleEdit,
+  type ScheduleEditOptions,
   scheduleRequests,
 } from "../schedules.ts";
 import { type NewTask, type SubmittedTask, withKey, submitTask, bodyOf } from "../submit.ts";
@@ -57,7 +58,11 @@ export interface UploadRequests {
     options?: FileOptions & { readonly replace?: boolean },
   ): Promise<SavedSchedule>;
   /** `files` are added to the schedule's uploads. */
-  editSchedule(name: string, edit: ScheduleEdit, options?: FileOptions): Promise<SavedSchedule>;
+  editSchedule(
+    name: string,
+    edit: ScheduleEdit,
+    options?: FileOptions & ScheduleEditOptions,
+  ): Promise<SavedSchedule>;
 }
 
 type Listed = Parameters<Send<unknown>>[0];
@@ -145,10 +150,10 @@ export function uploadRequests(run: LongCall): UploadRequests {
     editSchedule: (name, edit, options = {}) =>
       upload(options, changedSchedule(name, edit), async ({ http, uploads }) => {
         const { schedule, editSchedule } = scheduleRequests(http);
-        if (uploads === undefined) return editSchedule(name, edit);
+        if (uploads === undefined) return editSchedule(name, edit, options);
         const { uploads: kept = (await schedule(name)).task.uploads } = edit.task ?? {};
         const task = { ...edit.task, uploads: mergeUploads(kept ?? [], uploads) };
-        return editSchedule(name, { ...edit, task } as ScheduleEdit);
+        return editSchedule(name, { ...edit, task } as ScheduleEdit, options);
       }),
   };
 }

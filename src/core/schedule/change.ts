@@ -9,6 +9,7 @@ import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import { scheduleOwner } from "../older-data/schedule-creator.ts";
+import { acceptsRevision, type Revisions } from "../register/revision.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { notTheirs } from "../rights/privacy.ts";
 import { narrowed } from "../rights/rights.ts";
@@ -87,7 +88,7 @@ function changedSchedule(
   const changed = {
     definition,
     paused,
-    updatedAt: now,
+    updatedAt: changeTimeAfter(before, now),
     updatedBy: by,
     ...rightsAfter(before, settings),
   };
@@ -105,6 +106,38 @@ function changedSchedule(
     ...marks,
   };
   return withMovedCursor(before, withChanger(after, before.updatedBy), facts);
+}
+
+/** A clock that is further behind the last change shows that the time of that change was wrong. */
+const sameMomentMs = 1_000;
+
+/** Two changes in one millisecond get different times, because the time is also the revision. */
+function changeTimeAfter(before: Schedule | undefined, now: number): number {
+  if (before === undefined || before.updatedAt - now > sameMomentMs) return now;
+  return Math.max(now, before.updatedAt + 1);
+}
+
+/**
+ * Identifies the last edit, pause or resume. The revision of the record would not do, because each
+ * tick raises it. Unlike a count, a time also tells a schedule from a deleted one of the same name.
+ */
+export function scheduleRevision({ updatedAt }: Schedule): number {
+  return updatedAt;
+}
+
+/** @throws TASK_CHANGED */
+export function assertScheduleRevision(
+  name: string,
+  schedule: Schedule,
+  revisions: Revisions,
+): void {
+  const revision = scheduleRevision(schedule);
+  if (acceptsRevision(revisions, revision)) return;
+  throw new BlanketError(
+    "TASK_CHANGED",
+    `the schedule ${name} was changed in the meantime, so this request was not applied; review that change and send it again.`,
+    { name, revision },
+  );
 }
 
 /** What has paused the schedule, if no user has. */

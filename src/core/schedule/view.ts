@@ -14,6 +14,7 @@ import { type NotifyView, toNotifyView } from "../spec/notify-rule.ts";
 import type { ScheduleDefinition, TaskTemplate } from "../spec/schedule-definition.ts";
 import { maskSecrets } from "../task-type/mask.ts";
 import type { TaskView } from "../task/task-view.ts";
+import { scheduleRevision } from "./change.ts";
 import type { CronFields } from "./cron-wrapper.ts";
 import type { Schedule, SkippedTicks } from "./schedule.ts";
 import type { Trouble } from "./trouble.ts";
@@ -110,6 +111,8 @@ export interface ScheduleView extends DefinitionView, ScheduleStatus, Person {
   readonly skipped: readonly SkippedView[];
   readonly createdAt: string;
   readonly updatedAt: string;
+  /** Changes with each edit, pause and resume, but not with a run. */
+  readonly revision: number;
   readonly owner: string;
   /** It is another person's, so `task` has only its type and resources. */
   readonly private?: true;
@@ -145,6 +148,7 @@ export function toScheduleView(
     skipped: schedule.skipped.map(toSkippedView).toReversed(),
     createdAt: rfc3339(schedule.createdAt),
     updatedAt: rfc3339(schedule.updatedAt),
+    revision: scheduleRevision(schedule),
     owner: scheduleOwner(schedule),
     ...personOf(schedule),
     updatedBy: schedule.updatedBy,

@@ -14,6 +14,7 @@ import { rfc3339 } from "../../core/rfc3339.ts";
 import { isAdmin } from "../../core/rights/privacy.ts";
 import { withPerson } from "../../core/rights/rights.ts";
 import {
+  assertScheduleRevision,
   type Backfill,
   type BackfillRequest,
   type ScheduleSettings,
@@ -106,9 +107,11 @@ export function createScheduleApi(deps: ScheduleApiDeps & SealDeps): ScheduleCon
         return settings;
       });
     },
-    editSchedule: (name, edit, by) =>
+    editSchedule: (name, edit, by, revisions) =>
       save(deps, name, by, async (before) => {
-        const edited = await edit(existing(deps, name, before).definition);
+        const schedule = existing(deps, name, before);
+        assertScheduleRevision(name, schedule, revisions);
+        const edited = await edit(schedule.definition);
         return withStoredSeals(deps, name, await sealSchedule(deps, edited));
       }),
     async removeSchedule(name) {

@@ -1,4 +1,5 @@
 import type { Rights } from "../../core/access/owner.ts";
+import type { Revisions } from "../../core/register/revision.ts";
 import type { BackfillRequest, ScheduleSettings } from "../../core/schedule/change.ts";
 import type {
   PreviewRequest,
@@ -36,11 +37,15 @@ export interface ScheduleControl {
     by: string,
     options?: { readonly replace?: boolean },
   ): Promise<SavedSchedule>;
-  /** `edit` runs again if the schedule changes meanwhile. */
+  /**
+   * `edit` runs again if the schedule changes meanwhile.
+   * @throws TASK_CHANGED unless the schedule has one of the `revisions` when the edit is decided
+   */
   editSchedule(
     name: string,
     edit: (before: ScheduleDefinition) => Promise<ScheduleSettings>,
     by: string,
+    revisions?: Revisions,
   ): Promise<SavedSchedule>;
   /** Its runs remain. */
   removeSchedule(name: string): Promise<ScheduleView>;

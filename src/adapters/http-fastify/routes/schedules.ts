@@ -36,6 +36,7 @@ import type { ScheduleControl } from "../../../ports/control/schedules.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
+import { revisionsOf } from "../incoming/preconditions.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { allUploads } from "./blobs.ts";
@@ -82,6 +83,7 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
         return parsed.settings;
       },
       submitterOf(request),
+      revisionsOf(request),
     );
     return { ...editable(schedule), ...saved, warnings: [...warnings, ...saved.warnings] };
   });

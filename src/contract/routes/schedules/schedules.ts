@@ -58,10 +58,19 @@ export const editSchedule = {
   scope: "submit",
   summary: "Change, pause or resume a schedule.",
   params,
+  headers: Type.Object({
+    "If-Match": Type.Optional(
+      Type.String({
+        description:
+          "Change the schedule only if its `revision` is still one of these, each in quotes. `*` accepts any.",
+        examples: ["*"],
+      }),
+    ),
+  }),
   body: Type.Unsafe<MergePatch<Static<typeof NewSchedule>>>(ScheduleEdit),
   hasOwnParser: true,
   answers: { 200: SavedSchedule },
-  errors: ["SCHEDULE_UNKNOWN", ...taskFaults, ...changeFaults, "NODE_AWAY"],
+  errors: ["SCHEDULE_UNKNOWN", "TASK_CHANGED", ...taskFaults, ...changeFaults, "NODE_AWAY"],
 } as const satisfies Route;
 
 export const removeSchedule = {

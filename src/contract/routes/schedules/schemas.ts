@@ -302,6 +302,11 @@ export const Schedule = Type.Object(
     voters: Type.Array(Type.String(), { description: "The nodes that decide its ticks." }),
     createdAt: Rfc3339,
     updatedAt: Rfc3339,
+    revision: Type.Integer({
+      format: "int64",
+      description:
+        "Changes with each edit, pause and resume, but not with a run. Send it as `If-Match` with an edit.",
+    }),
     owner: Type.String({ description: "Its creator, who also owns its runs.", examples: ["root"] }),
     ...personFields,
     updatedBy: Type.String({ examples: ["local"] }),

@@ -281,8 +281,12 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
   return {
     setSchedule: async (name, settings, ...rest) =>
       api.setSchedule(own(name), await allowed(name, settings), ...rest).then(withOwnerNamed),
-    editSchedule: async (name, edit, by) =>
-      api.editSchedule(own(name), async (before) => allowed(own(name), await edit(before)), by),
+    editSchedule: async (name, edit, ...rest) =>
+      api.editSchedule(
+        own(name),
+        async (before) => allowed(own(name), await edit(before)),
+        ...rest,
+      ),
     removeSchedule: async (name) => api.removeSchedule(own(name)),
     runSchedule: async (name, by) => api.runSchedule(runnable(name), by, actor.rights),
     backfillSchedule: async (name, ...rest) => api.backfillSchedule(runnable(name), ...rest),

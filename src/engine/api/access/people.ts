@@ -226,8 +226,12 @@ function changingSchedules(
   return {
     setSchedule: async (name, settings, ...rest) =>
       api.setSchedule(name, await allowed(name, settings), ...rest),
-    editSchedule: async (name, edit, by) =>
-      api.editSchedule(await own(name), async (before) => allowed(name, await edit(before)), by),
+    editSchedule: async (name, edit, ...rest) =>
+      api.editSchedule(
+        await own(name),
+        async (before) => allowed(name, await edit(before)),
+        ...rest,
+      ),
     removeSchedule: async (name) => api.removeSchedule(await own(name)),
     runSchedule: async (name, ...rest) => api.runSchedule(await own(name), ...rest),
     backfillSchedule: async (name, ...rest) => api.backfillSchedule(await own(name), ...rest),
