@@ -9,6 +9,8 @@ import { nested, readOption } from "./texts.ts";
 export interface VariableRow {
   readonly name: string;
   readonly value: string;
+  /** The name that it had when the form opened. Absent if the user has added the row. */
+  readonly origin?: string;
 }
 
 type Pairs = Readonly<Record<string, string>>;
@@ -48,6 +50,10 @@ function valueOf(texts: Texts, name: OptionName): unknown {
 
 export function rowsOf(environment: Pairs): VariableRow[] {
   return Object.entries(environment).map(([name, value]) => ({ name, value }));
+}
+
+export function emptyRows(names: readonly string[] = []): readonly VariableRow[] {
+  return names.map((name) => ({ name, value: "" }));
 }
 
 /** @throws FIELD_INVALID if a name is missing or repeated, or a new value contains a mask */

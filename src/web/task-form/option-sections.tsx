@@ -36,7 +36,7 @@ export function OptionSections(props: OptionsProps) {
 export function useFocusOnProblem<Form extends HTMLElement>(refusal: unknown) {
   const form = useRef<Form>(null);
   useLayoutEffect(
-    () => form.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus(),
+    () => form.current?.querySelector<HTMLElement>("[data-problem], [aria-invalid=true]")?.focus(),
     [refusal],
   );
   return form;

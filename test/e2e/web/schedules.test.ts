@@ -110,3 +110,57 @@ test("a run of a changed schedule offers the current version", smoke, async ({ o
   });
   await button.waitFor({ state: "detached" });
 });
+
+test("a draft is announced, and overwrites no other edit", smoke, async ({ open, node }) => {
+  const path = "/schedule/ui-drafted";
+  const task = (command: string) => ({
+    type: "bash_task",
+    environment: { DEFAULT_COMMAND: command },
+  });
+  const stored = async () => (await node.request("GET", path)).json();
+  await node.request("PUT", path, { when: "@yearly", task: task("echo old") });
+  onTestFinished(async () => {
+    await node.request("DELETE", path);
+  });
+  const page = await open("schedules/ui-drafted/edit");
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  const command = page.getByRole("textbox", { name: "Command" });
+  /** The edit arrives between the page's last look at the schedule and its save. */
+  async function saveAfter(edit: () => Promise<unknown>): Promise<void> {
+    let isFirst = true;
+    await page.route(`**${path}`, async (route) => {
+      if (isFirst && route.request().method() === "PATCH") {
+        isFirst = false;
+        await edit();
+      }
+      await route.continue();
+    });
+    await button("Save changes").click();
+  }
+
+  await command.fill("echo mine");
+  await button("Discard changes").click();
+  await page.getByRole("dialog").getByText("Discard the draft?").waitFor();
+  await page.keyboard.press("Escape");
+  await node.request("PATCH", path, { when: "@monthly" });
+  await page.reload();
+  await page.getByText("your earlier input for: Command.").waitFor();
+  expect(await page.getByLabel("Expression").inputValue()).toBe("@monthly");
+
+  await saveAfter(() => node.request("PATCH", path, { task: task("echo theirs") }));
+  await page.locator("[role=alert]:focus").getByText("echo theirs").waitFor();
+  expect(await stored()).toMatchObject({ task: task("echo theirs") });
+  await expectAccessible(page);
+  await button("Keep my draft").click();
+  await saveAfter(() => node.request("PATCH", path, { title: "Theirs" }));
+  await page.waitForURL("**/ui/schedules/ui-drafted");
+  expect(await stored()).toMatchObject({ title: "Theirs", task: task("echo mine") });
+
+  await page.getByRole("link", { name: "Edit", exact: true }).click();
+  await command.fill("echo rescued");
+  await saveAfter(() => node.request("DELETE", path));
+  await page.getByText("This schedule was deleted").waitFor();
+  await button("Create schedule").click();
+  await page.waitForURL("**/ui/schedules/ui-drafted");
+  expect(await stored()).toMatchObject({ when: "@monthly", task: task("echo rescued") });
+});

@@ -242,3 +242,38 @@ test(
     expect(task.files).toMatchObject([{ path: "data", executable: true }]);
   },
 );
+
+test("a copy asks again for what a reload has lost", smoke, async ({ open, node }) => {
+  const toml = `command = 'test "$(cat run.sh) $API_TOKEN $DB_PASSWORD" = "new  own"'
+[[environment.optional]]\nname = "API_TOKEN"
+[[environment.default]]\nname = "DB_PASSWORD"\nvalue = "default"`;
+  await node.request("PUT", "/task_type/ui-copied", { toml });
+  const form = new FormData();
+  const environment = { API_TOKEN: "a", DB_PASSWORD: "b" };
+  form.append("data", JSON.stringify({ type: "ui-copied", environment }));
+  form.append("run.sh", new Blob(["old"]));
+  const response = await fetch(`${node.url}/task/`, { method: "POST", body: form });
+  const page = await open(`submit?from=${((await response.json()) as TaskView).id}`);
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  async function addScript(): Promise<void> {
+    const file = { name: "run.sh", mimeType: "text/plain", buffer: Buffer.from("new") };
+    await page.locator("input[type=file]").setInputFiles(file);
+    await page.getByLabel("run.sh is executable").waitFor();
+  }
+
+  await addScript();
+  await button("Submit").click();
+  await page.getByRole("alert").getByText("DB_PASSWORD is hidden").waitFor();
+  await button("Run without API_TOKEN").click();
+  await page.getByLabel("DB_PASSWORD").fill("hunter2");
+  expect(await page.evaluate("JSON.stringify(sessionStorage)")).not.toContain("hunter2");
+  await page.reload();
+  await page.getByLabel("DB_PASSWORD").fill("own");
+  await button("Submit").click();
+  await page.locator("[role=alert]:focus").getByText("again: run.sh.").waitFor();
+  await expectAccessible(page);
+  await addScript();
+  await button("Submit").click();
+  await node.reaches(await submittedId(page), "SUCCESS");
+  await node.request("DELETE", "/task_type/ui-copied");
+});

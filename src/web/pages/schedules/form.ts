@@ -11,6 +11,7 @@ import {
   variableChanges,
   type VariableRow,
 } from "../../task-form/changes.ts";
+import { withOrigins } from "../../task-form/draft-fields.ts";
 import { type OptionName, options, scheduleOptions, type Texts } from "../../task-form/options.ts";
 import { textsOf } from "../../task-form/texts.ts";
 import { fromInputTime, toInputTime } from "../../ui/input-time.ts";
@@ -22,14 +23,15 @@ export interface ScheduleForm extends Pick<
   "when" | "timezone" | "overlap" | "catchUp"
 > {
   readonly name: string;
-  /** A saved draft may lack it. */
-  readonly title?: string;
+  readonly title: string;
   readonly runs: "command" | "type";
   readonly command: string;
   /** Only an imported job has it. */
   readonly cron?: CronFields;
   readonly type: string;
   readonly variables: readonly VariableRow[];
+  /** Only a copy has them, because it needs their values again. */
+  readonly secrets: readonly VariableRow[];
   readonly options: Texts;
   /** Set if the channels in `options` do not tell the choice. */
   readonly audience?: Audience;
@@ -49,12 +51,14 @@ export interface FormProps {
 export function emptyForm(timezone: string): ScheduleForm {
   return {
     name: "",
+    title: "",
     when: "0 9 * * mon-fri",
     timezone,
     runs: "command",
     command: "",
     type: "",
     variables: [],
+    secrets: [],
     options: {},
     overlap: "skip",
     catchUp: "latest",
@@ -82,7 +86,8 @@ export function formOf(name: string, schedule: DefinitionView): ScheduleForm {
     command: isCommand ? command : "",
     ...(task.cron && { cron: task }),
     type: isCommand ? "" : task.type,
-    variables: rowsOf(isCommand ? others : task.environment),
+    variables: withOrigins(rowsOf(isCommand ? others : task.environment)),
+    secrets: [],
     options: textsOf(task, scheduleOptions),
     ...(task.notify?.to.length === 0 && { audience: "nobody" }),
     overlap,
@@ -112,7 +117,7 @@ export const typeOf = ({ runs, type }: ScheduleForm): string =>
 /** Null stands for a field's default. */
 function settingsOf(form: ScheduleForm): Readonly<Record<string, unknown>> {
   return {
-    title: textOrNull(form.title ?? ""),
+    title: textOrNull(form.title),
     when: form.when,
     timezone: textOrNull(form.timezone),
     overlap: form.overlap,

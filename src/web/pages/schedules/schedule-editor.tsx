@@ -1,11 +1,8 @@
 import { useLocation } from "preact-iso";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 
-import type { Answer, Body } from "../../../client/api/endpoint.ts";
-import { personOf } from "../../../core/access/person.ts";
-import { BlanketError } from "../../../core/errors.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
-import { api, messageOf } from "../../api/request.ts";
+import { messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { fieldOf } from "../../api/use-check.ts";
 import { useQuery } from "../../api/use-query.ts";
@@ -13,16 +10,20 @@ import { can, canChange } from "../../app/caller.ts";
 import { useFocusOnProblem } from "../../task-form/option-sections.tsx";
 import { type Problems, scheduleOptions } from "../../task-form/options.ts";
 import { optionProblems } from "../../task-form/texts.ts";
-import { useDraft } from "../../ui/draft.ts";
+import { byCaller } from "../../ui/by-caller.ts";
+import { askToDiscard, DraftNotice } from "../../ui/draft-notice.tsx";
+import { type Draft, hasDraft, useDraft } from "../../ui/draft.ts";
 import { toast } from "../../ui/overlays.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { AlertFields } from "./alert-fields.tsx";
-import { bodyOfCopy, copyOf } from "./copy.ts";
+import { copyOf, formOfCopy, remainsOf } from "./copy.ts";
+import { fieldLabels, scheduleShape, valueText } from "./draft-shape.ts";
 import { Choice, Field } from "./field.tsx";
-import { bodyOf, emptyForm, formOf, type FormProps, patchOf, type ScheduleForm } from "./form.ts";
+import { emptyForm, formOf, type FormProps, type ScheduleForm } from "./form.ts";
 import { schedulesTrail, SourceNotice } from "./parts.tsx";
 import { catchUpLabels, overlapLabels } from "./policies.ts";
+import { create, isChanged, isUnknown, saveChanges } from "./save.ts";
 import { TaskFields } from "./task-fields.tsx";
 import { localZone } from "./times.ts";
 import { Preview, TimingFields, usePreview } from "./timing-fields.tsx";
@@ -30,31 +31,57 @@ import { Preview, TimingFields, usePreview } from "./timing-fields.tsx";
 export function NewSchedule() {
   return (
     <Page title="New schedule" trail={schedulesTrail}>
-      {can("submit") ? <Editor initial={emptyForm(localZone())} /> : <Forbidden />}
+      {can("submit") ? (
+        <Editor draftName="schedule/" initial={emptyForm(localZone())} />
+      ) : (
+        <Forbidden />
+      )}
     </Page>
   );
 }
 
 export function EditSchedule({ name }: { readonly name: string }) {
   const query = useQuery("GET /schedule/:name", { name });
+  const { data: stored, error, refresh } = query;
+  const draftName = `schedule/${name}`;
+  // It outlasts a later error of another kind, and the discarding of the draft.
+  const deleted = useRef(false);
+  if (error === undefined) deleted.current = false;
+  else if (isUnknown(error) && (stored || hasDraft(draftName))) deleted.current = true;
+
+  function editor() {
+    if (stored ? !canChange(stored) : !can("submit")) return <Forbidden />;
+    if (stored && !deleted.current)
+      return <Editor {...{ draftName, stored, refresh }} initial={formOf(name, stored)} />;
+    const copy = stored && remainsOf(stored);
+    const initial = copy ? formOfCopy(copy) : { ...emptyForm(localZone()), name, when: "" };
+    return <Editor {...{ draftName, initial, copy }} />;
+  }
+
   return (
     <Page
       title={`Edit ${name}`}
       trail={[...schedulesTrail, { label: name, href: link("schedules", name) }]}
     >
-      <Loaded query={query}>
-        {(stored) => (
-          <>
-            <SourceNotice source={stored.source} />
-            {canChange(stored) ? (
-              <Editor initial={formOf(name, stored)} stored={stored} />
-            ) : (
-              <Forbidden />
-            )}
-          </>
-        )}
-      </Loaded>
+      {deleted.current ? (
+        <DeletedNotice last={stored} />
+      ) : (
+        stored && <SourceNotice source={stored.source} />
+      )}
+      {stored || deleted.current ? editor() : <Loaded query={query}>{() => null}</Loaded>}
     </Page>
+  );
+}
+
+/** `last` is the schedule as this page has last seen it. */
+function DeletedNotice({ last }: { readonly last: ScheduleView | undefined }) {
+  return (
+    <p class="notice" data-tone="warning" role="alert">
+      This schedule was deleted. You can save your input as a new schedule.
+      {last === undefined &&
+        " The form has only the fields that you changed, so fill in the others."}
+      {last?.task.hasSealedEnvironment && " It will not have the submitter’s environment."}
+    </p>
   );
 }
 
@@ -62,11 +89,14 @@ export function DuplicateSchedule({ name }: { readonly name: string }) {
   const query = useQuery("GET /schedule/:name", { name });
   return (
     <Page title={`Duplicate ${query.data?.title ?? name}`} trail={schedulesTrail}>
-      <Loaded query={query}>
+      {/* The form stays even if the original is deleted meanwhile. */}
+      <Loaded query={{ ...query, error: query.data ? undefined : query.error }}>
         {(original) => {
           if (original.private || !can("submit")) return <Forbidden />;
           const copy = copyOf(original);
-          return <Editor initial={formOf(copy.name, copy)} copy={copy} />;
+          return (
+            <Editor draftName={`schedule-copy/${name}`} initial={formOfCopy(copy)} copy={copy} />
+          );
         }}
       </Loaded>
     </Page>
@@ -83,36 +113,9 @@ function Forbidden() {
   );
 }
 
-interface Edit {
-  /** The form as it was before the first keystroke. */
-  readonly base: ScheduleForm;
-  readonly form: ScheduleForm;
-}
-
-async function save(
-  { base, form }: Edit,
-  isNew: boolean,
-  copy?: ScheduleView,
-): Promise<Answer<"PUT /schedule/:name">> {
-  const name = form.name.trim();
-  // A URL cannot carry these names to the node, which checks all others.
-  if (/^\.{0,2}$/.test(name)) throw new Error("Start the name with a letter or digit.");
-  if (!isNew) return api("PATCH /schedule/:name", { name }, patchOf(base, form));
-  // An admin's copy of a person's command must not run with the admin's rights.
-  const copied = copy && { ...bodyOfCopy(copy, form), ...(can("admin") && personOf(copy)) };
-  // The body has whatever the user typed, and the node reports what is wrong with it.
-  const body = (copied ?? bodyOf(form)) as Body<"PUT /schedule/:name">;
-  try {
-    return await api("PUT /schedule/:name", { name, replace: false }, body);
-  } catch (error) {
-    if (!(error instanceof BlanketError && error.code === "SCHEDULE_EXISTS")) throw error;
-    const message = `The schedule ${form.name} already exists. Choose another name, or edit that one.`;
-    throw new BlanketError(error.code, message, { field: "name" }, error);
-  }
-}
-
 interface Saving {
   readonly isBusy?: true;
+  readonly refusedAt?: number;
   readonly error?: unknown;
   /** Set in place of `error` if an option of the task caused it. */
   readonly problems?: Problems;
@@ -121,69 +124,113 @@ interface Saving {
 /** An error's field `name` usually means the schedule's name. */
 const faultyOptions = scheduleOptions.filter((name) => name !== "name");
 
-function Editor({
-  initial,
-  stored,
-  copy,
-}: {
+interface EditorProps {
+  readonly draftName: string;
+  /** The form without the user's changes. */
   readonly initial: ScheduleForm;
+  /** The schedule to change. Without it, the form creates one. */
   readonly stored?: ScheduleView;
-  readonly copy?: ScheduleView;
-}) {
+  /** Loads `stored` again. */
+  readonly refresh?: () => void;
+  /** The schedule that a new one starts from. */
+  readonly copy?: ScheduleView | undefined;
+}
+
+function Editor({ draftName, initial, stored, refresh, copy }: EditorProps) {
   const { route } = useLocation();
-  const draft = useDraft<Edit>(`${copy ? "schedule-copy" : "schedule"}/${initial.name}`);
-  const [{ isBusy, error, problems }, setSaving] = useState<Saving>({});
-  const element = useFocusOnProblem<HTMLFormElement>(problems ?? error);
-  const { base, form } = draft.value ?? { base: initial, form: initial };
-  const change: FormProps["change"] = (fields) => draft.set({ base, form: { ...form, ...fields } });
+  const revision = stored?.revision;
+  const draft = useDraft(draftName, { shape: scheduleShape, current: initial, revision });
+  const { form, change } = draft;
+  const [{ isBusy, refusedAt, error, problems }, setSaving] = useState<Saving>({});
+  // The conflict behind a refusal appears only when the schedule has loaded again.
+  const element = useFocusOnProblem<HTMLDivElement>(
+    refusedAt && `${refusedAt} ${draft.conflicts.length > 0}`,
+  );
   const preview = usePreview(form, stored);
 
   async function onSubmit(event: Event): Promise<void> {
     event.preventDefault();
+    if (draft.lost.length > 0 || draft.conflicts.length > 0) {
+      setSaving({ refusedAt: performance.now() });
+      return;
+    }
     setSaving({ isBusy: true });
     try {
-      const { name, result, warnings } = await save({ base, form }, stored === undefined, copy);
+      const saved = await (stored ? saveChanges(stored, draft.changes) : create(form, copy));
+      const { name, result, warnings } = saved;
       toast(result === "unchanged" ? `Nothing changed in ${name}.` : `Saved ${name}.`);
       for (const warning of warnings) toast(messageOf(warning), "danger");
-      draft.set(undefined);
+      draft.release();
       route(link("schedules", name));
     } catch (failure) {
       const found = optionProblems(failure, form.options, faultyOptions);
-      setSaving(found ? { problems: found } : { error: failure });
+      // The notices explain these, once the page has the schedule's new state.
+      const isOutdated = isChanged(failure) || isUnknown(failure);
+      if (isOutdated) refresh?.();
+      const refusal = found ? { problems: found } : { error: failure };
+      setSaving({ refusedAt: performance.now(), ...(!isOutdated && refusal) });
     }
   }
 
   const fields = { form, change, invalid: fieldOf(preview.error) ?? fieldOf(error) };
   return (
-    <form
-      ref={element}
-      class="schedules-split schedules-editor"
-      onSubmit={(event) => void onSubmit(event)}
-    >
-      <TimingFields {...fields} isNew={stored === undefined} />
-      <Preview form={form} preview={preview} />
-      <TaskFields {...fields} isCopy={copy !== undefined} problems={problems} />
-      <AlertFields {...fields} problems={problems} />
-      <PolicyFields {...fields} />
-      <div class="row schedules-save">
-        {error !== undefined && (
-          <p class="notice" data-tone="danger" role="alert">
-            {messageOf(error)}
-          </p>
-        )}
+    <div ref={element} class="stack">
+      <DraftNotice draft={draft} conflict={stored && <Conflicts draft={draft} stored={stored} />} />
+      <form class="schedules-split schedules-editor" onSubmit={(event) => void onSubmit(event)}>
+        <TimingFields {...fields} isNew={stored === undefined} />
+        <Preview form={form} preview={preview} />
+        <TaskFields {...fields} isCopy={stored === undefined} problems={problems} />
+        <AlertFields {...fields} problems={problems} />
+        <PolicyFields {...fields} />
+        <div class="row schedules-save">
+          {error !== undefined && (
+            <p class="notice" data-tone="danger" role="alert">
+              {messageOf(error)}
+            </p>
+          )}
+          <button class="button primary" disabled={isBusy}>
+            {stored ? "Save changes" : "Create schedule"}
+          </button>
+          <Leave draft={draft} to={stored ? link("schedules", stored.name) : link("schedules")} />
+        </div>
+      </form>
+    </div>
+  );
+}
 
-        <button class="button primary" disabled={isBusy}>
-          {stored ? "Save changes" : "Create schedule"}
-        </button>
-        <a
-          class="button"
-          href={stored ? link("schedules", stored.name) : link("schedules")}
-          onClick={() => draft.set(undefined)}
-        >
-          {draft.value ? "Discard changes" : "Cancel"}
-        </a>
-      </div>
-    </form>
+function Leave({ draft, to }: { readonly draft: Draft<ScheduleForm>; readonly to: string }) {
+  const { route } = useLocation();
+  if (draft.changed.length === 0) {
+    return (
+      <a class="button" href={to}>
+        Cancel
+      </a>
+    );
+  }
+  async function discard(): Promise<void> {
+    if (await askToDiscard(draft)) route(to);
+  }
+  return (
+    <button type="button" class="button" onClick={() => void discard()}>
+      Discard changes
+    </button>
+  );
+}
+
+function Conflicts(props: { readonly draft: Draft<ScheduleForm>; readonly stored: ScheduleView }) {
+  const { draft, stored } = props;
+  return (
+    <>
+      <p>
+        The schedule was changed {byCaller(stored.updatedBy)} since you started this draft. Saving
+        the draft would replace these values:
+      </p>
+      {draft.conflicts.map(({ label, value }, index) => (
+        <p key={index} class="schedules-lines">
+          <b>{label}</b>: <code>{valueText(value)}</code>
+        </p>
+      ))}
+    </>
   );
 }
 
@@ -191,6 +238,7 @@ function PolicyFields({ form, change, invalid }: FormProps & { readonly invalid:
   const bind = (
     field: "catchUpWindow" | "jitter" | "nodes" | "keepRuns" | "startAt" | "endAt",
   ) => ({
+    label: fieldLabels[field],
     value: form[field],
     isInvalid: invalid === field,
     onValue: (value: string) => change({ [field]: value }),
@@ -200,38 +248,31 @@ function PolicyFields({ form, change, invalid }: FormProps & { readonly invalid:
     <Card title="Policies">
       <div class="schedules-fields">
         <Choice
-          label="If the previous run has not ended"
+          label={fieldLabels.overlap}
           value={form.overlap}
           options={overlapLabels}
           onValue={(overlap) => change({ overlap })}
         />
         <Choice
-          label="If ticks were missed"
+          label={fieldLabels.catchUp}
           value={form.catchUp}
           options={catchUpLabels}
           onValue={(catchUp) => change({ catchUp })}
         />
         <Field
-          label="Catch-up window"
           placeholder="1h"
           hint="Older ticks do not run. 0 means no limit."
           {...bind("catchUpWindow")}
         />
+        <Field placeholder="None" hint="A random delay, such as 30s." {...bind("jitter")} />
         <Field
-          label="Jitter"
-          placeholder="None"
-          hint="A random delay, such as 30s."
-          {...bind("jitter")}
-        />
-        <Field
-          label="Nodes"
           placeholder="Any one"
           hint='A number or "all": one run on each.'
           {...bind("nodes")}
         />
-        <Field label="Runs to keep" placeholder="100, plus failures" {...bind("keepRuns")} />
-        <Field label="Start" type="datetime-local" hint={zone} {...bind("startAt")} />
-        <Field label="End" type="datetime-local" hint={zone} {...bind("endAt")} />
+        <Field placeholder="100, plus failures" {...bind("keepRuns")} />
+        <Field type="datetime-local" hint={zone} {...bind("startAt")} />
+        <Field type="datetime-local" hint={zone} {...bind("endAt")} />
       </div>
     </Card>
   );

@@ -44,13 +44,7 @@ export function TaskFields({
         {form.runs === "command" ? (
           <CommandField form={form} change={change} />
         ) : isFile ? (
-          <p>
-            Runs the file <code>{form.type}</code>. To replace it, use{" "}
-            <code>
-              blanket schedule edit {form.name} {form.type}
-            </code>
-            .
-          </p>
+          <FileNote form={form} />
         ) : (
           <Choice
             label="Type"
@@ -66,6 +60,12 @@ export function TaskFields({
           isCopy={isCopy}
           declared={(form.runs === "type" && chosen?.variables) || []}
           onChange={(variables) => change({ variables })}
+        />
+        <VariableRows
+          areSecrets
+          rows={form.secrets}
+          canAdd={false}
+          onChange={(secrets) => change({ secrets })}
         />
         <div>
           <OptionSections
@@ -119,5 +119,17 @@ function KindSwitch({ form, change }: FormProps) {
         </button>
       ))}
     </div>
+  );
+}
+
+function FileNote({ form }: Pick<FormProps, "form">) {
+  return (
+    <p>
+      Runs the file <code>{form.type}</code>. To replace it, use{" "}
+      <code>
+        blanket schedule edit {form.name} {form.type}
+      </code>
+      .
+    </p>
   );
 }

@@ -27,7 +27,7 @@ export function TimingFields(
 ) {
   const { form, change, invalid, isNew } = props;
   const bind = (field: "name" | "title" | "when" | "timezone") => ({
-    value: form[field] ?? "",
+    value: form[field],
     isInvalid: invalid === field,
     onValue: (value: string) => change({ [field]: value }),
   });

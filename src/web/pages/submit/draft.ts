@@ -3,7 +3,8 @@ import type { ListedUpload } from "../../../core/spec/file-reference.ts";
 import { isMasked, masked } from "../../../core/task-type/mask.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { shellWord } from "../../../present/shell-word.ts";
-import type { VariableRow } from "../../task-form/changes.ts";
+import { emptyRows, type VariableRow } from "../../task-form/changes.ts";
+import { withOrigins } from "../../task-form/draft-fields.ts";
 import type { FormType } from "../../task-form/form-type.ts";
 import type { OptionName, Texts } from "../../task-form/options.ts";
 import { textsOf } from "../../task-form/texts.ts";
@@ -25,7 +26,10 @@ export interface Draft {
   readonly extras: readonly VariableRow[];
   readonly uploads: readonly Upload[];
   readonly options: Texts;
-  /** The variables whose values the node masked in the task that this draft copies. */
+  /**
+   * The variables whose values the node masked in the task that this draft copies. Each needs a
+   * value, until the user drops it from this set, or removes its row.
+   */
   readonly hidden: ReadonlySet<string>;
   /** A copy of a task and a stored draft have only their names. */
   readonly secrets: readonly VariableRow[];
@@ -55,7 +59,6 @@ export function draftOf(
     const variable = type?.variables.find((each) => each.name === name);
     if (isMasked(shown)) hidden.add(name);
     const value = shown === masked ? "" : shown;
-    if (shown === variable?.fallback && isMasked(shown)) continue;
     // An empty field means "not set", so only an extra variable can hold an empty string.
     if (variable === undefined || (shown === "" && variable.fallback !== ""))
       extras.push({ name, value });
@@ -68,17 +71,13 @@ export function draftOf(
   const options = Object.fromEntries(own);
   return {
     values,
-    extras,
+    extras: withOrigins(extras),
     uploads,
     options,
     hidden,
     needsItems,
-    secrets: emptyRows(task.secretNames),
+    secrets: withOrigins(emptyRows(task.secretNames)),
   };
-}
-
-export function emptyRows(names: readonly string[] = []): readonly VariableRow[] {
-  return names.map((name) => ({ name, value: "" }));
 }
 
 function isCopied(name: string, task: TaskView): boolean {

@@ -2,7 +2,7 @@ import { BlanketError } from "../../../core/errors.ts";
 import { directivePattern, scriptsRunBy } from "../../../core/job-script/find.ts";
 import { limits } from "../../../core/limits.ts";
 import { executableType } from "../../../core/spec/file-reference.ts";
-import { isMasked } from "../../../core/task-type/mask.ts";
+import { isMasked, isSecretName, masked } from "../../../core/task-type/mask.ts";
 import type { VariableRow } from "../../task-form/changes.ts";
 import { commandVariable, type FormType, isCommand } from "../../task-form/form-type.ts";
 import { optionNames, options, type OptionName, type Problems } from "../../task-form/options.ts";
@@ -76,6 +76,13 @@ function isFilled({ name, value }: VariableRow): boolean {
   return name.trim() !== "" || value !== "";
 }
 
+/** A mask comes from the original or from a stored draft, unless the node would show the value. */
+function lacksValue({ hidden }: Draft, name: string, value: string): boolean {
+  if (hidden.has(name)) return value === "" || isMasked(value);
+  if (name === commandVariable) return false;
+  return value === masked ? isSecretName(name) : isMasked(value);
+}
+
 function environmentOf(
   draft: Draft,
   type: FormType,
@@ -88,13 +95,13 @@ function environmentOf(
   }));
   const extras = draft.extras.filter(isFilled);
   for (const { name: typed, value } of [
-    ...declared.filter((each) => each.value !== ""),
+    ...declared.filter((each) => each.value !== "" || draft.hidden.has(each.name)),
     ...extras,
   ]) {
     const name = typed.trim();
     if (name === "") problems["$"] = "Enter a name for this variable.";
     else if (environment.has(name)) problems[`$${name}`] = `${name} is set twice.`;
-    else if (draft.hidden.has(name) && (value === "" || isMasked(value))) {
+    else if (lacksValue(draft, name, value)) {
       problems[`$${name}`] =
         `The value of ${name} is hidden, so it was not copied. Enter it again.`;
     } else environment.set(name, value);

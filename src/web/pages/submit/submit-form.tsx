@@ -7,13 +7,15 @@ import { Field } from "../../task-form/field.tsx";
 import { formType } from "../../task-form/form-type.ts";
 import { OptionSections, useFocusOnProblem } from "../../task-form/option-sections.tsx";
 import { optionNames } from "../../task-form/options.ts";
+import { DraftNotice } from "../../ui/draft-notice.tsx";
+import { useDraft } from "../../ui/draft.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { allowedFor } from "./allowed.ts";
+import { submitShape } from "./draft-shape.ts";
 import type { Draft } from "./draft.ts";
 import { Equivalent } from "./equivalent.tsx";
 import { submissionOf } from "./submission.ts";
 import { Uploads } from "./uploads.tsx";
-import { type KeptDraft, useKeptDraft } from "./use-kept-draft.ts";
 import { type Refusal, useSubmit } from "./use-submit.ts";
 import { type PartProps, Variables } from "./variables.tsx";
 
@@ -27,8 +29,8 @@ interface FormProps {
 }
 
 export function SubmitForm({ types, typeName, onType, initial, draftName }: FormProps) {
-  const kept = useKeptDraft(draftName, initial);
-  const { draft } = kept;
+  const kept = useDraft(draftName, { shape: submitShape, current: initial });
+  const draft = kept.form;
   const [refusals, setRefusals] = useState(0);
   const { isBusy, refusal, submit, forget } = useSubmit(() => kept.release());
   const form = useFocusOnProblem<HTMLFormElement>(refusals);
@@ -52,7 +54,7 @@ export function SubmitForm({ types, typeName, onType, initial, draftName }: Form
   };
   async function onSubmit(event: Event): Promise<void> {
     event.preventDefault();
-    if (!(await submit(submission))) setRefusals((count) => count + 1);
+    if (!(await submit(submission, kept.lost.length > 0))) setRefusals((count) => count + 1);
   }
   function onKeyDown(event: KeyboardEvent): void {
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) form.current?.requestSubmit();
@@ -67,7 +69,7 @@ export function SubmitForm({ types, typeName, onType, initial, draftName }: Form
         onKeyDown={onKeyDown}
       >
         <div class="stack submit-main">
-          {kept.isRestored && <Restored kept={kept} />}
+          <DraftNotice draft={kept} />
           <TypeField
             types={types}
             name={typeName}
@@ -113,20 +115,6 @@ function SubmitButton({ isBusy }: { readonly isBusy: boolean }) {
       <button class="button primary" aria-busy={isBusy}>
         <Icon name={isBusy ? "spinner" : "play"} />
         Submit
-      </button>
-    </div>
-  );
-}
-
-function Restored({ kept }: { readonly kept: KeptDraft }) {
-  const lost = kept.lostPaths.join(", ");
-  return (
-    <div class="notice row" data-tone={lost === "" ? "neutral" : "warning"}>
-      <span class="grow">
-        The form has your earlier input.{lost !== "" && ` Add these files again: ${lost}.`}
-      </span>
-      <button type="button" class="button" onClick={() => kept.discard()}>
-        Discard the draft
       </button>
     </div>
   );

@@ -22,8 +22,11 @@ export interface Refusal {
 export interface Submitter {
   readonly isBusy: boolean;
   readonly refusal: Refusal | undefined;
-  /** Goes to the new task. Resolves with false if the submission was refused. */
-  submit(submission: Submission): Promise<boolean>;
+  /**
+   * Goes to the new task. Resolves with false if the submission was refused. `isIncomplete` says
+   * that the form still asks for something, so that only the problems are shown.
+   */
+  submit(submission: Submission, isIncomplete: boolean): Promise<boolean>;
   /** Drops the problem of a field that the user has changed. */
   forget(field: string): void;
 }
@@ -35,9 +38,9 @@ export function useSubmit(onSubmitted: () => void): Submitter {
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<Refusal>();
 
-  async function submit(submission: Submission): Promise<boolean> {
+  async function submit(submission: Submission, isIncomplete: boolean): Promise<boolean> {
     if (isSent.current) return true;
-    if (Object.keys(submission.problems).length > 0) {
+    if (isIncomplete || Object.keys(submission.problems).length > 0) {
       setRefusal({ problems: submission.problems });
       return false;
     }

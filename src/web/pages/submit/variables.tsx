@@ -1,3 +1,5 @@
+import type { TextareaHTMLAttributes } from "preact";
+
 import { Field, verbatim } from "../../task-form/field.tsx";
 import { type FormType, isCommand, type Variable } from "../../task-form/form-type.ts";
 import type { Problems } from "../../task-form/options.ts";
@@ -59,30 +61,8 @@ function VariableField(props: PartProps & { readonly variable: Variable }) {
       onChange({ values: new Map(draft.values).set(name, event.currentTarget.value) }, `$${name}`),
   };
   const problem = problems[`$${name}`];
-  const hidden =
-    draft.hidden.has(name) &&
-    `The original value is hidden. Enter it again${fallback === undefined ? "" : ", or leave this empty for the default"}.`;
-  if (isCommand(type.name, name)) {
-    return (
-      <Field
-        label="Command"
-        problem={problem}
-        hint={hidden || "Runs in bash, in a new directory that has the files below."}
-      >
-        {(control) => (
-          <textarea
-            {...control}
-            {...input}
-            {...verbatim}
-            class="mono submit-command"
-            rows={4}
-            placeholder="make test"
-            aria-required
-          />
-        )}
-      </Field>
-    );
-  }
+  const isHidden = draft.hidden.has(name);
+  if (isCommand(type.name, name)) return <CommandField input={input} problem={problem} />;
   const note = [
     kind !== "string" && kind,
     isRequired ? "required" : fallback === undefined && "optional",
@@ -90,27 +70,85 @@ function VariableField(props: PartProps & { readonly variable: Variable }) {
     .filter(Boolean)
     .join(", ");
   return (
-    <Field label={name} note={note} hint={hidden || description} problem={problem} isCode>
-      {(control) =>
-        kind === "boolean" ? (
-          <select {...control} {...input} aria-required={isRequired}>
-            <option value="">{fallback === undefined ? "Not set" : `Default (${fallback})`}</option>
-            <option>true</option>
-            <option>false</option>
-          </select>
-        ) : (
-          <textarea
-            {...control}
-            {...input}
-            {...verbatim}
-            rows={1}
-            class="mono"
-            placeholder={fallback}
-            aria-required={isRequired}
-            onKeyDown={submitOnEnter}
-          />
-        )
-      }
+    <div class="field">
+      <Field
+        label={name}
+        note={note}
+        hint={isHidden ? "The original value is hidden. Enter it again." : description}
+        problem={problem}
+        isCode
+      >
+        {(control) =>
+          kind === "boolean" ? (
+            <select {...control} {...input} aria-required={isRequired}>
+              <option value="">
+                {fallback === undefined ? "Not set" : `Default (${fallback})`}
+              </option>
+              <option>true</option>
+              <option>false</option>
+            </select>
+          ) : (
+            <textarea
+              {...control}
+              {...input}
+              {...verbatim}
+              rows={1}
+              class="mono"
+              placeholder={isHidden ? "Hidden: enter it again" : fallback}
+              aria-required={isRequired}
+              onKeyDown={submitOnEnter}
+            />
+          )
+        }
+      </Field>
+      {isHidden && !isRequired && <DropHidden {...props} />}
+    </div>
+  );
+}
+
+interface CommandProps {
+  readonly input: Pick<TextareaHTMLAttributes, "value" | "onInput">;
+  readonly problem: string | undefined;
+}
+
+function CommandField({ input, problem }: CommandProps) {
+  return (
+    <Field
+      label="Command"
+      problem={problem}
+      hint="Runs in bash, in a new directory that has the files below."
+    >
+      {(control) => (
+        <textarea
+          {...control}
+          {...input}
+          {...verbatim}
+          class="mono submit-command"
+          rows={4}
+          placeholder="make test"
+          aria-required
+        />
+      )}
     </Field>
+  );
+}
+
+/** The original may have had the type's default or a value of its own. The mask does not tell. */
+function DropHidden({ variable, draft, onChange }: PartProps & { readonly variable: Variable }) {
+  const { name, fallback } = variable;
+  const drop = () =>
+    onChange(
+      {
+        hidden: new Set([...draft.hidden].filter((each) => each !== name)),
+        values: new Map(draft.values).set(name, ""),
+      },
+      `$${name}`,
+    );
+  return (
+    <div class="row">
+      <button type="button" class="button" onClick={drop}>
+        {fallback === undefined ? `Run without ${name}` : `Use the default of ${name}`}
+      </button>
+    </div>
   );
 }

@@ -1,5 +1,5 @@
 import { useLocation } from "preact-iso";
-import { useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { precondition } from "../../../client/api/endpoint.ts";
 import { BlanketError } from "../../../core/errors.ts";
@@ -12,13 +12,15 @@ import { useCheck } from "../../api/use-check.ts";
 import { useLoader } from "../../api/use-query.ts";
 import { can } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
+import { DiscardButton, DraftNotice } from "../../ui/draft-notice.tsx";
 import { type Draft, useDraft } from "../../ui/draft.ts";
-import { ask, toast } from "../../ui/overlays.tsx";
+import { toast } from "../../ui/overlays.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import type { CodeEditor } from "./code-mirror.ts";
 import { Code } from "./code.tsx";
 import { maskedPlaces } from "./document.ts";
+import { type TypeForm, typeShape } from "./draft-shape.ts";
 import { loadOrigin, newOrigin, type Origin } from "./origin.ts";
 import { typesTrail } from "./parts.tsx";
 import { Review } from "./review.tsx";
@@ -49,17 +51,10 @@ export function TypeEditorPage({ name }: { readonly name: string | undefined }) 
   );
 }
 
-interface TypeDraft {
-  readonly name: string;
-  readonly text: string;
-  /** The revision of the cluster type that the draft may replace. Null if there was none. */
-  readonly revision: number | null;
-  readonly keepsFiles: boolean;
-}
-
 /** Checks a draft with a dry run, and applies it. */
 function useApply(
-  { name, text, revision, keepsFiles }: TypeDraft,
+  { name, text, keepsFiles }: TypeForm,
+  revision: number | null,
   { stored }: Origin,
   isNew: boolean,
 ) {
@@ -97,26 +92,28 @@ function Editor({
   readonly fixedName: string | undefined;
   readonly origin: Origin;
 }) {
-  const saved = useDraft<TypeDraft>(`types/${fixedName ?? ""}`);
-  const draft = saved.value ?? {
-    name: fixedName ?? "",
-    text: origin.text,
-    revision: origin.revision,
-    keepsFiles: true,
-  };
-  const change = (fields: Partial<TypeDraft>): void => saved.set({ ...draft, ...fields });
+  const [isRemoved, setRemoved] = useState(false);
+  const revision = isRemoved ? null : origin.revision;
+  const current = { name: fixedName ?? "", text: origin.text, keepsFiles: true };
+  const saved = useDraft(`types/${fixedName ?? ""}`, { shape: typeShape, current, revision });
+  const { form: draft, change } = saved;
   const editor = useRef<CodeEditor>(undefined);
-  const { check, problems, isTaken, apply } = useApply(draft, origin, fixedName === undefined);
+  const { check, problems, isTaken, apply } = useApply(
+    draft,
+    revision,
+    origin,
+    fixedName === undefined,
+  );
   // The origin of a removed type stays as it was, so only the dry run shows the removal.
-  const latest = check.data?.result === "created" ? null : origin.revision;
-  const isOutdated = draft.revision !== latest;
+  useLayoutEffect(() => check.data && setRemoved(check.data.result === "created"), [check.data]);
+  const isBlocked = saved.conflicts.length > 0 || saved.lost.length > 0;
 
   return (
     <>
-      <Notices
-        origin={origin}
-        isOutdated={isOutdated}
-        onKeep={() => change({ revision: latest })}
+      <FileNotice origin={origin} />
+      <DraftNotice
+        draft={saved}
+        conflict="The type was changed or removed since you started this draft. Applying the draft would undo that, so review the listed changes first."
       />
       <div class="types-split types-editor">
         <div class="stack">
@@ -126,7 +123,9 @@ function Editor({
           <Card
             title={`${draft.name || "NAME"}.toml`}
             isFlush
-            actions={saved.value && <small class="muted">Draft, kept in this tab</small>}
+            actions={
+              saved.changed.length > 0 && <small class="muted">Draft, kept in this tab</small>
+            }
           >
             <Code
               label="TOML"
@@ -148,7 +147,7 @@ function Editor({
             isKept={draft.keepsFiles}
             onKept={(keepsFiles) => change({ keepsFiles })}
           />
-          <Buttons apply={isOutdated ? undefined : apply} saved={saved} />
+          <Buttons apply={isBlocked ? undefined : apply} saved={saved} />
         </div>
       </div>
     </>
@@ -158,7 +157,7 @@ function Editor({
 interface ButtonsProps {
   /** Undefined while the draft cannot be applied. */
   readonly apply: (() => Promise<AppliedType>) | undefined;
-  readonly saved: Draft<TypeDraft>;
+  readonly saved: Draft<TypeForm>;
 }
 
 function Buttons({ apply, saved }: ButtonsProps) {
@@ -167,16 +166,11 @@ function Buttons({ apply, saved }: ButtonsProps) {
     if (apply === undefined) return undefined;
     const { name, result, warnings } = await apply();
     for (const warning of warnings) toast(messageOf(warning), "danger");
-    saved.set(undefined);
+    saved.release();
     route(link("types", name));
     return result === "unchanged"
       ? `Nothing changed in ${name}.`
       : `Applied ${name} to the cluster.`;
-  }
-  async function discard(): Promise<void> {
-    const text = "The editor returns to the text that you started from.";
-    if (await ask({ title: "Discard the draft?", text, verb: "Discard", isDangerous: true }))
-      saved.set(undefined);
   }
 
   return (
@@ -184,45 +178,21 @@ function Buttons({ apply, saved }: ButtonsProps) {
       <fieldset class="types-apply" disabled={apply === undefined}>
         <Action label="Apply to the cluster" look="primary" scope="admin" run={run} />
       </fieldset>
-      {saved.value && (
-        <button type="button" class="button" onClick={() => void discard()}>
-          Discard the draft
-        </button>
+      {saved.changed.length > 0 && !saved.isRestored && saved.conflicts.length === 0 && (
+        <DiscardButton draft={saved} />
       )}
     </div>
   );
 }
 
-function Notices({
-  origin,
-  isOutdated,
-  onKeep,
-}: {
-  readonly origin: Origin;
-  readonly isOutdated: boolean;
-  readonly onKeep: () => void;
-}) {
+function FileNotice({ origin }: { readonly origin: Origin }) {
+  if (origin.file === undefined) return null;
   return (
-    <>
-      {origin.file !== undefined && (
-        <p class="notice" data-tone="warning">
-          This type comes from the file <code>{origin.file}</code>, which the editor cannot change.
-          Applying stores a copy in the cluster, but a node keeps using its own file until you
-          delete it.
-        </p>
-      )}
-      {isOutdated && (
-        <p class="notice row" data-tone="warning" role="alert">
-          <span class="grow">
-            The type was changed or removed since you started this draft. Applying the draft would
-            undo that, so review the listed changes first.
-          </span>
-          <button type="button" class="button" onClick={onKeep}>
-            Keep my draft
-          </button>
-        </p>
-      )}
-    </>
+    <p class="notice" data-tone="warning">
+      This type comes from the file <code>{origin.file}</code>, which the editor cannot change.
+      Applying stores a copy in the cluster, but a node keeps using its own file until you delete
+      it.
+    </p>
   );
 }
 
