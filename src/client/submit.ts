@@ -1,6 +1,7 @@
 import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { ArrayLimits } from "../core/spec/array.ts";
+import { automaticKeyOf, isAutomaticKey } from "../core/spec/automatic-key.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { requestOf } from "./api/call.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
@@ -68,11 +69,11 @@ export interface SubmittedTask {
   readonly warnings: readonly string[];
 }
 
-const ownKey = /^auto-[\da-f-]{36}$/;
-
 /** With several addresses, gives the task a key, so that it can be sent to a second node. */
 export function withKey(task: NewTask, { urls }: Pick<Http, "urls">): NewTask {
-  return urls.length === 1 ? task : { ...task, key: task.key ?? `auto-${crypto.randomUUID()}` };
+  return urls.length === 1
+    ? task
+    : { ...task, key: task.key ?? automaticKeyOf(crypto.randomUUID()) };
 }
 
 /** @throws the node's error, or NODE_UNREACHABLE */
@@ -109,7 +110,7 @@ async function sendToAny(http: Http, request: HttpRequest, key = "") {
   // If no node answers here, then none has the task.
   await withRetries(connect, request.signal);
   return withRetries(send, request.signal).catch((error: unknown) => {
-    if (!(error instanceof BlanketError) || !ownKey.test(key) || !mayPass(error)) throw error;
+    if (!(error instanceof BlanketError) || !isAutomaticKey(key) || !mayPass(error)) throw error;
     const message = `${error.message} A node may have accepted the task, so check \`blanket show ${key}\` first.`;
     throw new BlanketError(error.code, message, { ...error.details, key }, error);
   });
@@ -139,6 +140,6 @@ export function submittedTask(
   { warnings = [], ...task }: AnsweredTask,
 ): SubmittedTask {
   // Only an earlier try of this submission can have used a generated key.
-  const created = status !== 200 || ownKey.test(task.key ?? "");
+  const created = status !== 200 || isAutomaticKey(task.key ?? "");
   return { task, created, warnings };
 }

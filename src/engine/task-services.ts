@@ -51,6 +51,7 @@ import { createUploadPruner } from "./retention/unused-uploads.ts";
 import { createClaimKey } from "./submission/claim-key.ts";
 import { createCreator } from "./submission/create.ts";
 import { createLocalDirectories } from "./submission/local-directories.ts";
+import { createOptionalKeys } from "./submission/optional-keys.ts";
 import { createKeyedSubmitter } from "./submission/submit-keyed.ts";
 import { createSubmitter } from "./submission/submit.ts";
 import { createCheckpoints } from "./tasks/checkpoint.ts";
@@ -111,7 +112,13 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
     keyedSubmitter,
     taskActions,
     lookup,
-    submitter: createSubmitter({ ...running, keyedSubmitter, creator, lookup }),
+    submitter: createSubmitter({
+      ...running,
+      keyedSubmitter,
+      creator,
+      lookup,
+      submitWithOptionalKey: createOptionalKeys({ ...running, keyedSubmitter, creator }),
+    }),
     editor,
     checkpoints: createCheckpoints(replication),
   };

@@ -52,6 +52,24 @@ function ordersOn(machine: Machine): readonly string[] {
 }
 
 describe("a submission under a key", () => {
+  it("runs once without a quorum, if its key is optional", async () => {
+    const { scene, first, second, third } = await begin(9, 0);
+    const submitOptional = (order: string) =>
+      scene.ask(third, (control) =>
+        control.submit({ ...orderOf("plain", order, { key: order }), isKeyOptional: true }, "test"),
+      );
+    const keyed = await submitOptional("order-1");
+    expect(keyed.task.key).toBe("order-1");
+    for (const machine of [first, second]) machine.cutPower();
+    await scene.pass(60_000);
+    const { task } = await submitOptional("order-2");
+    await scene.pass(30_000);
+    expect([await submitOptional("order-1"), await submitOptional("order-2")]).toMatchObject([
+      { created: false, task: { id: keyed.task.id } },
+      { created: false, task: { id: task.id, key: null, state: "SUCCESS" } },
+    ]);
+  });
+
   it.each(seeds)(
     "runs where one voter accepted it, and decides alone later: world %i",
     async (seed) => {

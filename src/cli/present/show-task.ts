@@ -3,6 +3,7 @@ import { type LogLoss, logLossText } from "../../core/log/loss.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
 import { shownVariables } from "../../core/schedule/cron-wrapper.ts";
 import { shownLabels } from "../../core/schedule/imported.ts";
+import { chosenKeyOf } from "../../core/spec/automatic-key.ts";
 import { submittedFilePath } from "../../core/spec/submitted-file.ts";
 import type { OpenCommandsView } from "../../core/stream/commands.ts";
 import { deletionText } from "../../core/task/deletions.ts";
@@ -292,7 +293,8 @@ function dataRows(task: TaskView): readonly Row[] {
 }
 
 function optionRows(task: TaskView, now: number): readonly Row[] {
-  const { tags, priority, key, onLost, retryOf } = task;
+  const { tags, priority, onLost, retryOf } = task;
+  const key = chosenKeyOf(task);
   const { name, labels, retries, cwd, stdin, retriedBy, notify } = task;
   const pairs = Object.entries(shownLabels(labels)).map(([label, value]) => `${label}=${value}`);
   return [

@@ -118,6 +118,13 @@ export const submitTask = {
     "Idempotency-Key": Type.Optional(
       Type.String({ description: "An alternative to the field `key`.", examples: [exampleKey] }),
     ),
+    "Blanket-Key-Optional": Type.Optional(
+      Type.String({
+        description:
+          "With `true`, a single task does not wait for the nodes that record keys. If most of them are unreachable, it is created without its key, and only this node recognizes a repeat, until it restarts.",
+        examples: ["true"],
+      }),
+    ),
     "Blanket-Cwd-Id": Type.Optional(
       Type.String({
         description:

@@ -37,6 +37,8 @@ export type QueuedSubmission = Submission & {
   readonly person?: Person;
   /** With `here`: the id of the caller's directory. */
   readonly cwdId?: string;
+  /** If the cluster cannot decide the key now, the task is created without it. */
+  readonly isKeyOptional?: boolean;
   /** Takes the place of `cwdId`. */
   readonly directory?: LocalDirectory;
   /** Takes the place of `sealedEnvironment`. */

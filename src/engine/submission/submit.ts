@@ -48,6 +48,7 @@ import { assertDriversRunPerson } from "./check-person.ts";
 import type { Creator, RetryFacts } from "./create.ts";
 import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
+import type { SubmitWithOptionalKey } from "./optional-keys.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
 import { assertAllTimeouts, underTimeoutMax } from "./timeout-max.ts";
@@ -63,6 +64,7 @@ interface SubmitterDeps extends LinkedSpecDeps {
   readonly workers: Workers;
   readonly creator: Creator;
   readonly keyedSubmitter: KeyedSubmitter;
+  readonly submitWithOptionalKey: SubmitWithOptionalKey;
 }
 
 /** A stored task, either new or found by its idempotency key. */
@@ -136,7 +138,7 @@ async function submit(
 ): Promise<Accepted> {
   const { submission, spec, warnings } = await checkAll(deps, queued, submittedBy);
   await prepare?.(spec);
-  const accepted = await acceptOnce(deps, submission, spec);
+  const accepted = await acceptOnce(deps, submission, spec, queued.isKeyOptional);
   if (!accepted.created) return accepted;
   return { ...accepted, warnings: [...accepted.warnings, ...warnings] };
 }
@@ -151,6 +153,7 @@ async function checkAll(
     sealed,
     directory,
     submittedFrom,
+    isKeyOptional: _isKeyOptional,
     warnings: ofScript = [],
     ...submission
   }: QueuedSubmission,
@@ -204,10 +207,12 @@ async function acceptOnce(
   deps: SubmitterDeps,
   submission: Submission,
   spec: TaskSpec,
+  isKeyOptional = false,
 ): Promise<Accepted> {
   const id = keyedId(deps, spec);
   if (id === undefined) return accept(deps, spec);
-  const keyed = await deps.keyedSubmitter.submit(id, { submission, spec });
+  const submitKeyed = isKeyOptional ? deps.submitWithOptionalKey : deps.keyedSubmitter.submit;
+  const keyed = await submitKeyed(id, { submission, spec });
   return { ...keyed, warnings: keyed.created ? warningsOnNew(deps, spec, keyed.record) : [] };
 }
 

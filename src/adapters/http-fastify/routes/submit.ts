@@ -56,7 +56,7 @@ export function serveSubmit(app: FastifyInstance, deps: Deps, waits: Waits): voi
     const size = { bytes, listed: 0, hasFiles: submission.files.length > 0 };
     const { task, created, warnings } = await backlog.during(size, () =>
       pace(() =>
-        controlFor(request, control).submit(withCwdId(request, submission), submitterOf(request)),
+        controlFor(request, control).submit(withHeaders(request, submission), submitterOf(request)),
       ),
     );
     const status = submittedStatus(task, created);
@@ -79,12 +79,16 @@ export function serveSubmit(app: FastifyInstance, deps: Deps, waits: Waits): voi
   });
 }
 
-function withCwdId(
+function withHeaders(
   { headers }: RequestOf<typeof submitTask>,
   submission: Submission,
 ): QueuedSubmission {
   const cwdId = headers["blanket-cwd-id"];
-  return typeof cwdId === "string" ? { ...submission, cwdId } : submission;
+  return {
+    ...submission,
+    ...(typeof cwdId === "string" && { cwdId }),
+    ...(headers["blanket-key-optional"] === "true" && { isKeyOptional: true }),
+  };
 }
 
 async function readSubmission(

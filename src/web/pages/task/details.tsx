@@ -3,6 +3,7 @@ import { bytesText } from "../../../core/bytes.ts";
 import { fromResourcesView, resourcesText } from "../../../core/resources/resources.ts";
 import { shownVariables } from "../../../core/schedule/cron-wrapper.ts";
 import { shownLabels } from "../../../core/schedule/imported.ts";
+import { chosenKeyOf } from "../../../core/spec/automatic-key.ts";
 import { deletionText } from "../../../core/task/deletions.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { keptUntilText } from "../../../present/kept.ts";
@@ -332,7 +333,7 @@ function Options({ task }: Props) {
           ["Max parallel", task.group?.maxParallel],
           ["Max failures", task.group?.maxFailures],
           ["Pack", task.group?.pack],
-          ["Key", codeOf(task.key)],
+          ["Key", codeOf(chosenKeyOf(task))],
           ["Runs in", codeOf(task.cwd)],
           ["Environment", task.hasSealedEnvironment && "The submitter’s, sealed"],
           ["Secrets", task.secretNames?.join(", ")],
