@@ -2,7 +2,7 @@ import type { Stats } from "node:fs";
 import { basename } from "node:path";
 import { Readable } from "node:stream";
 
-import { BlanketError } from "../core/errors.ts";
+import { dataPart, fileHead, ownBoundary } from "../core/output/part-name.ts";
 import type { HttpBody } from "./http.ts";
 import { cannotUpload, readUnchanged, statOf } from "./uploads/local-file.ts";
 
@@ -30,17 +30,13 @@ export interface Multipart {
  * @throws UPLOAD_INVALID for an unreadable file
  */
 export function createMultipart(data: string, files: readonly UploadFile[]): Multipart {
-  const boundary = `blanket-${crypto.randomUUID()}`;
+  const boundary = ownBoundary(crypto.randomUUID());
   const parts = files.map((file) => ({
     file,
-    head: Buffer.from(
-      `--${boundary}\r\ncontent-disposition: form-data; name="${partName(file)}"; filename="${quoted(basename(file.path))}"\r\ncontent-type: application/octet-stream\r\n\r\n`,
-    ),
+    head: Buffer.from(fileHead(boundary, { ...file, filename: basename(file.path) })),
     stats: statFile(file.path),
   }));
-  const first = Buffer.from(
-    `--${boundary}\r\ncontent-disposition: form-data; name="data"\r\n\r\n${data}\r\n`,
-  );
+  const first = Buffer.from(dataPart(boundary, data));
   const last = Buffer.from(`--${boundary}--\r\n`);
   const length = parts.reduce(
     (sum, { head, stats }) => sum + head.length + stats.size + 2,
@@ -70,23 +66,6 @@ export function createMultipart(data: string, files: readonly UploadFile[]): Mul
 /** The body of a request: `text` alone, unless there are files. */
 export function bodyWith(text: string, files: readonly UploadFile[]): Partial<Multipart> {
   return files.length === 0 ? { body: { kind: "text", text } } : createMultipart(text, files);
-}
-
-/** @throws UPLOAD_INVALID for a line break, which a header cannot carry */
-function partName({ path, destination }: UploadFile): string {
-  // The part `data` holds the task's fields.
-  if (destination === "data") return "./data";
-  if (!/[\r\n]/.test(destination)) return quoted(destination);
-  throw new BlanketError(
-    "UPLOAD_INVALID",
-    `cannot upload ${JSON.stringify(destination)} because its name contains a line break; rename it.`,
-    { path },
-  );
-}
-
-/** Escapes a name for a quoted header parameter. */
-function quoted(name: string): string {
-  return name.replaceAll(/[\\"]/g, "\\$&").replaceAll(/[\r\n]/g, " ");
 }
 
 function statFile(path: string): Stats {

@@ -12,6 +12,7 @@ import type { FastifyInstance } from "fastify";
 
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
+import { hasOwnBoundary } from "../../../core/output/part-name.ts";
 import type { MeterBody } from "../memory/incomplete-bodies.ts";
 
 export interface MultipartFile {
@@ -151,7 +152,7 @@ function tooMuchOverhead(): BlanketError {
  * escapes with backslashes instead, so a `%22` from it is part of the name.
  */
 function nameDecoder(contentType: string): (name: string | undefined) => string {
-  if (/;\s*boundary=blanket-[0-9a-f-]{36}$/.test(contentType)) return (name = "") => name;
+  if (hasOwnBoundary(contentType)) return (name = "") => name;
   return (name = "") => name.replaceAll(/%(?:22|0D|0A)/g, decodeURIComponent);
 }
 
