@@ -18,7 +18,7 @@ export interface RequestOptions {
 }
 
 /**
- * Returns a successful response. `body` is sent as JSON, unless it is a form.
+ * Returns a successful response. `body` is sent as JSON, unless it is a blob, which has its own type.
  * @throws the node's error, or NODE_UNREACHABLE
  */
 export async function open(
@@ -27,7 +27,7 @@ export async function open(
   body?: unknown,
 ): Promise<Response> {
   const { signal = null } = options;
-  const isJson = body !== undefined && !(body instanceof FormData);
+  const isJson = body !== undefined && !(body instanceof Blob);
   const sent = options.withoutToken ? undefined : token.peek();
   const headers = {
     ...(sent !== undefined && { authorization: `Bearer ${sent}` }),
@@ -56,7 +56,7 @@ export async function open(
  */
 export async function api<K extends RouteKey>(
   key: K,
-  ...call: Call<K, RequestOptions, FormData>
+  ...call: Call<K, RequestOptions, Blob>
 ): Promise<Answer<K>> {
   const [params, body, options] = call;
   return (await open(endpoint(key, params), options, body)).json();

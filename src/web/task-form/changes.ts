@@ -43,7 +43,7 @@ function textOf(texts: Texts, name: OptionName): string {
 
 function valueOf(texts: Texts, name: OptionName): unknown {
   if (textOf(texts, name) === "") return undefined;
-  const reading = readOption(options[name], textOf(texts, name));
+  const reading = readOption(name, textOf(texts, name));
   if ("problem" in reading) throw invalid(name, reading.problem);
   return reading.value;
 }

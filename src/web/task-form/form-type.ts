@@ -4,7 +4,7 @@ import { readGpuKeys } from "../../core/resources/gpu-options.ts";
 import { toResourcesView } from "../../core/resources/resources.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { declaredPool, declaredResources } from "../../present/resource-input.ts";
-import type { Texts } from "./options.ts";
+import type { OptionName, Texts } from "./options.ts";
 import { durationText, textsOf } from "./texts.ts";
 
 export interface Variable {
@@ -26,6 +26,8 @@ export interface FormType {
   readonly channels?: readonly string[] | undefined;
   /** The options that a task has if it does not set them. */
   readonly defaults: Texts;
+  /** The options that the type sets, and that a task can switch off. */
+  readonly switchable?: readonly OptionName[];
 }
 
 export const commandVariable = "DEFAULT_COMMAND";
@@ -53,6 +55,7 @@ export function formType(view: TaskTypeView): FormType {
     variables: variables.filter(({ name }) => name !== ""),
     tags: listOf(view.tags).flatMap((tag) => textOf(tag) ?? []),
     channels: channelsOf(file["notify"]),
+    switchable: switchableIn(file),
     defaults: {
       priority: textOf(file["priority"]) ?? "0",
       timeout: durationText(parseDuration(textOf(view.timeout) ?? "0") ?? 0),
@@ -77,6 +80,26 @@ export function formType(view: TaskTypeView): FormType {
 /** The variable of `bash_task` that gets the command box. */
 export function isCommand(type: string, variable: string): boolean {
   return type === "bash_task" && variable === commandVariable;
+}
+
+/** The keys of a workflow are mostly defaults for its steps, which its run does not have. */
+const switchableKeys = {
+  always: { outputs: "outputs", to: "notify" },
+  withoutSteps: {
+    checkpointPaths: "checkpoint_paths",
+    data: "data",
+    ports: "ports",
+    tty: "tty",
+    gpuMemory: "gpu_memory",
+    gpuModel: "gpu_model",
+  },
+} as const;
+
+function switchableIn(file: Table): readonly OptionName[] {
+  const { always, withoutSteps } = switchableKeys;
+  return Object.entries({ ...always, ...(file["steps"] === undefined && withoutSteps) })
+    .filter(([, key]) => [file[key]].flat().some(Boolean))
+    .map(([name]) => name as OptionName);
 }
 
 function channelsOf(notify: unknown): readonly string[] | undefined {

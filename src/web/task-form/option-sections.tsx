@@ -5,6 +5,7 @@ import { caller } from "../app/caller.ts";
 import { Icon } from "../ui/icon.tsx";
 import { Field, Problem, verbatim } from "./field.tsx";
 import { type OptionName, options, type Problems, sections, type Texts } from "./options.ts";
+import { noneText, withText } from "./texts.ts";
 
 interface OptionsProps {
   /** The options that the form offers. */
@@ -57,6 +58,8 @@ function Section(props: OptionsProps & { readonly title: string }) {
       class="task-form-section"
       open={isOpen || hasProblem}
       onToggle={(event) => setOpen(event.currentTarget.open)}
+      // A browser reports an incomplete date only if it can focus the field at once.
+      onInvalidCapture={(event) => (event.currentTarget.open = true)}
     >
       <summary>
         <Icon name="chevron" />
@@ -83,7 +86,7 @@ export function OptionField(props: OptionsProps & { readonly name: OptionName })
   const { name, texts, defaults, problems, onChange, isEdit } = props;
   const { label, kind, choices, isAlwaysSet, placeholder = defaults[name] } = options[name];
   const value = texts[name] ?? "";
-  const set = (text: string) => onChange({ ...texts, [name]: text }, name);
+  const set = (text: string) => onChange(withText(texts, name, text), name);
   const input = {
     value,
     onInput: (event: { readonly currentTarget: { readonly value: string } }) =>
@@ -95,7 +98,7 @@ export function OptionField(props: OptionsProps & { readonly name: OptionName })
         <label class="check">
           <input
             type="checkbox"
-            checked={value !== ""}
+            checked={value !== "" && value !== noneText}
             onChange={(event) => set(event.currentTarget.checked ? "on" : "")}
           />
           {label}

@@ -1,5 +1,7 @@
 // The options of a task. The forms that submit, edit and schedule a task are built from this table.
 
+import { defaultEvents } from "../../core/spec/notify-rule.ts";
+
 /** An optional field of a submission, with its flag in the CLI. */
 export interface Option {
   readonly label: string;
@@ -304,14 +306,15 @@ const table = {
     flag: "notify-on",
     kind: "list",
     inside: "notify",
-    placeholder: "failure, recovery",
+    hint: `Default: ${defaultEvents.join(", ")}.`,
   },
   overdue: {
     label: "Overdue after",
     flag: "notify-overdue",
     kind: "duration",
     inside: "notify",
-    placeholder: "1h",
+    placeholder: "Never",
+    hint: "Alerts if the task waits or runs longer, such as 1h.",
   },
   afterFailures: {
     label: "Failures in a row",

@@ -7,6 +7,7 @@ import { builtInResources, type ResourcesView } from "../../core/resources/resou
 import { shownLabels } from "../../core/schedule/imported.ts";
 import { resourceInputs, sizeInput } from "../../present/resource-input.ts";
 import { toInputTime } from "../ui/input-time.ts";
+import { formMessage } from "./messages.ts";
 import {
   type Option,
   type OptionName,
@@ -35,8 +36,27 @@ function readTime(text: string): Reading {
   return time === null ? { problem: "Enter a date and a time." } : { value: time, words: [time] };
 }
 
+/** The text of an option that switches off the type's value. An empty text would inherit that. */
+export const noneText = "(none)";
+
+/** What `noneText` stands for, in a request and as the values of the flag. */
+const noneReadings: Readonly<Partial<Record<OptionName, Reading>>> = {
+  outputs: { value: [], words: [""] },
+  checkpointPaths: { value: [], words: [""] },
+  data: { value: [""], words: [""] },
+  ports: { value: [], words: [""] },
+  to: { value: [], words: [""] },
+  gpuModel: { value: [], words: [""] },
+  gpuMemory: { value: 0, words: ["0"] },
+  tty: { value: false, words: [] },
+};
+
 /** `text` is not empty. The node checks everything that can be sent to it. */
-export function readOption(option: Option, text: string): Reading {
+export function readOption(name: OptionName, text: string): Reading {
+  return (text === noneText && noneReadings[name]) || readText(options[name], text);
+}
+
+function readText(option: Option, text: string): Reading {
   const { kind } = option;
   switch (kind) {
     case "text":
@@ -89,6 +109,15 @@ function split(text: string, separator: string | RegExp): string[] {
     .split(separator)
     .map((part) => part.trim())
     .filter((part) => part !== "");
+}
+
+/** The options after the user has typed into one. The event `overdue` goes with its time. */
+export function withText(texts: Texts, name: OptionName, text: string): Texts {
+  const typed = { ...texts, [name]: text };
+  if (name !== "overdue" || text.trim() !== "") return typed;
+  const others = split(texts.on ?? "", ",").filter((event) => event !== "overdue");
+  // Without any event, the rule would get the default ones.
+  return others.length === 0 ? typed : { ...typed, on: others.join(", ") };
 }
 
 /** Puts each value where a request has it. */
@@ -173,5 +202,5 @@ export function optionProblems(
     message,
     shown.filter((each) => texts[each]),
   );
-  return shown.some((each) => each === name) ? { [name]: message } : undefined;
+  return shown.some((each) => each === name) ? { [name]: formMessage(error) } : undefined;
 }

@@ -95,6 +95,11 @@ function Row({ row, index, isNew, rows, onChange, onKeyDown, ...about }: RowProp
     ? "Hidden, and not copied. Enter the value again."
     : "Hidden. The stored value stays unless you replace it.";
   const hint = hasMask ? maskHint : declared?.description;
+  function goToValueOnEnter(event: KeyboardEvent): void {
+    if (event.key !== "Enter" || event.isComposing || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    box.current?.querySelector("textarea")?.focus();
+  }
   const label = name || wordsOf(about).it;
   return (
     <div ref={box} class="task-form-variable">
@@ -105,6 +110,7 @@ function Row({ row, index, isNew, rows, onChange, onKeyDown, ...about }: RowProp
         placeholder="NAME"
         value={row.name}
         aria-invalid={problem !== undefined && !isHidden}
+        onKeyDown={goToValueOnEnter}
         onInput={(event) => replace({ ...row, name: event.currentTarget.value })}
       />
       <textarea

@@ -277,3 +277,50 @@ test("a copy asks again for what a reload has lost", smoke, async ({ open, node 
   await node.reaches(await submittedId(page), "SUCCESS");
   await node.request("DELETE", "/task_type/ui-copied");
 });
+
+test("a lost answer makes one task, and half-typed input none", smoke, async ({ open, node }) => {
+  const page = await open("submit?type=bash_task");
+  const submit = page.getByRole("button", { name: "Submit" });
+  const count = async () => (await node.request("GET", "/task/?count=1&name=ui-lost")).json();
+  await page.getByLabel("Command", { exact: true }).fill("cat a%22b.txt");
+  const file = { name: "a%22b.txt", mimeType: "text/plain", buffer: Buffer.from("a") };
+  await page.locator("input[type=file]").setInputFiles(file);
+  await page.getByRole("button", { name: "Add a variable" }).click();
+  await page.getByLabel("Variable name").fill("LEVEL");
+  await page.keyboard.press("Enter");
+  await page.locator("[aria-label='Value of LEVEL']:focus").fill("1");
+  const section = page.locator("summary", { hasText: /^Options/ });
+  await section.click();
+  await page.getByLabel("Name", { exact: true }).fill("ui-lost");
+  await page.getByLabel("Start time").press("1");
+  await section.click();
+  await submit.click();
+  await page.locator("[type=datetime-local]:focus").press("Backspace");
+  expect(await count()).toBe(0);
+
+  // The request is sent, but its answer never reaches the form.
+  await page.evaluate(() => {
+    const real = fetch;
+    globalThis.fetch = async (url, options) => {
+      const response = await real(url, options);
+      if (options?.method !== "POST") return response;
+      globalThis.fetch = real;
+      throw new TypeError("Failed to fetch");
+    };
+  });
+  await submit.click();
+  await page.getByText("may have been submitted").waitFor();
+  await submit.click();
+  const { id } = await node.reaches(await submittedId(page), "SUCCESS");
+  expect(await count()).toBe(1);
+  await page.getByRole("link", { name: "Details" }).click();
+  await page.getByText("LEVEL").first().waitFor();
+  expect(await page.getByText(/auto-[\da-f]{8}/).count()).toBe(0);
+
+  for (const expected of [2, 3]) {
+    await page.goto(`${node.url}/ui/submit?from=${id}`);
+    await submit.click();
+    await submittedId(page);
+    expect(await count()).toBe(expected);
+  }
+});

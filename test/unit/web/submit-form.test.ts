@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
 
 import { parseSubmission } from "../../../src/contract/rest/submission.ts";
+import { nextAttempt, storableAttempt } from "../../../src/web/pages/submit/attempt.ts";
+import { blanketCommand } from "../../../src/web/pages/submit/commands.ts";
 import { draftOf, emptyDraft, missedVariables } from "../../../src/web/pages/submit/draft.ts";
 import { bodyOf, problemsOf, submissionOf } from "../../../src/web/pages/submit/submission.ts";
 import { formType } from "../../../src/web/task-form/form-type.ts";
@@ -131,4 +133,42 @@ it("makes a form even from an invalid type", () => {
     environment: { default: [null, "A=1"], required: 1 },
   });
   expect(broken).toMatchObject({ variables: [], tags: [] });
+});
+
+it("keeps a copy without the outputs and data sets of its type", () => {
+  const full = formType({ name: "x", outputs: ["out"], checkpoint_paths: ["c"], data: ["cats"] });
+  const copy = submissionOf(draftOf(shownTask({ data: ["dogs@1"] }), full, []), full);
+  expect(bodyOf(copy)).toMatchObject({ outputs: [], checkpointPaths: [], data: ["", "dogs@1"] });
+  expect(blanketCommand(copy, { url: "http://a/", needsToken: false })).toContain("--output ''");
+});
+
+it("refuses an expiry time that has passed", () => {
+  const draft = { ...emptyDraft, options: { expires: "2027-01-02T03:04" } };
+  const problemsAt = (time: string) => submissionOf(draft, type, Date.parse(time)).problems;
+  expect(problemsAt("2027-01-02T03:03")).toEqual({});
+  expect(Object.keys(problemsAt("2027-01-02T03:04"))).toEqual(["expires"]);
+});
+
+it("repeats a key only for the same submission, and stores no hidden value with it", () => {
+  const submission = (secret: string, options = {}) =>
+    submissionOf(
+      {
+        ...emptyDraft,
+        extras: [{ name: "MY_TOKEN", value: "hunter2" }],
+        secrets: [{ name: "WORD", value: secret }],
+        options: { driverOptions: "token=hunter2", ...options },
+      },
+      type,
+    );
+  const first = nextAttempt(undefined, submission("hunter2"));
+  const stored = storableAttempt(first);
+  expect(JSON.stringify(stored)).not.toContain("hunter2");
+  const later = [
+    nextAttempt(first, submission("hunter2")),
+    nextAttempt(stored, submission("hunter2")),
+    nextAttempt(first, submission("other")),
+    nextAttempt(stored, submission("hunter2", { notBefore: "2099-01-02T03:04" })),
+    nextAttempt(undefined, submission("hunter2")),
+  ];
+  expect(later.map(({ key }) => key === first.key)).toEqual([true, true, false, false, false]);
 });

@@ -155,8 +155,14 @@ function taskOptionChanges(before: ScheduleForm, after: ScheduleForm): object {
   return { ...changes, notify: audience === "nobody" ? { to: [] } : null };
 }
 
+/** The node accepts it, and each run would succeed without doing anything. @throws FIELD_INVALID */
+function assertCommand({ runs, command }: ScheduleForm): void {
+  if (runs === "command" && command.trim() === "") throw invalid("command", "Enter a command.");
+}
+
 /** The body of `PUT`. @throws FIELD_INVALID */
 export function bodyOf(form: ScheduleForm): object {
+  assertCommand(form);
   const task = {
     ...variableChanges([], variablesOf(form)),
     ...taskOptionChanges(emptyForm(""), form),
@@ -172,6 +178,7 @@ export function bodyOf(form: ScheduleForm): object {
  * @throws FIELD_INVALID
  */
 export function patchOf(before: ScheduleForm, after: ScheduleForm): object {
+  assertCommand(after);
   const stored = settingsOf(before);
   const changed = Object.entries(settingsOf(after)).filter(([key, value]) => value !== stored[key]);
   const task = {

@@ -7,6 +7,7 @@ import { link } from "../../api/urls.ts";
 import { fieldOf } from "../../api/use-check.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { can, canChange } from "../../app/caller.ts";
+import { formMessage } from "../../task-form/messages.ts";
 import { useFocusOnProblem } from "../../task-form/option-sections.tsx";
 import { type Problems, scheduleOptions } from "../../task-form/options.ts";
 import { optionProblems } from "../../task-form/texts.ts";
@@ -185,7 +186,7 @@ function Editor({ draftName, initial, stored, refresh, copy }: EditorProps) {
         <div class="row schedules-save">
           {error !== undefined && (
             <p class="notice" data-tone="danger" role="alert">
-              {messageOf(error)}
+              {messageOf(formMessage(error, fieldLabels))}
             </p>
           )}
           <button class="button primary" disabled={isBusy}>

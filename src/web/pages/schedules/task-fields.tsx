@@ -14,12 +14,14 @@ const kinds = [
   ["type", "Task type"],
 ] as const;
 
-export function TaskFields({
-  form,
-  change,
-  problems,
-  isCopy,
-}: FormProps & { readonly isCopy: boolean; readonly problems: Problems | undefined }) {
+interface TaskProps extends FormProps {
+  /** The field that was refused. */
+  readonly invalid: unknown;
+  readonly isCopy: boolean;
+  readonly problems: Problems | undefined;
+}
+
+export function TaskFields({ form, change, problems, isCopy, invalid }: TaskProps) {
   const types = useQuery("GET /task_type/", {}, { everyMs: 30_000 }).data ?? [];
   const forms = types.map(formType);
   const chosen = forms.find(({ name }) => name === typeOf(form));
@@ -42,7 +44,7 @@ export function TaskFields({
     <Card title="Task" actions={!isFile && <KindSwitch form={form} change={change} />}>
       <div class="stack task-form">
         {form.runs === "command" ? (
-          <CommandField form={form} change={change} />
+          <CommandField form={form} change={change} isInvalid={invalid === "command"} />
         ) : isFile ? (
           <FileNote form={form} />
         ) : (
@@ -81,13 +83,14 @@ export function TaskFields({
   );
 }
 
-function CommandField({ form, change }: FormProps) {
+function CommandField({ form, change, isInvalid }: FormProps & { readonly isInvalid: boolean }) {
   return (
     <label class="field">
       Command
       <textarea
         class="mono schedules-command"
         required
+        aria-invalid={isInvalid}
         spellcheck={false}
         autocapitalize="off"
         placeholder="restic backup /srv"

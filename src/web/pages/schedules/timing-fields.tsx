@@ -3,9 +3,11 @@ import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { always, hasTicks } from "../../../core/spec/schedule-definition.ts";
 import { api, messageOf } from "../../api/request.ts";
 import { type Check, useCheck } from "../../api/use-check.ts";
+import { formMessage } from "../../task-form/messages.ts";
 import { fromInputTime, toInputTime } from "../../ui/input-time.ts";
 import { Card } from "../../ui/page.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
+import { fieldLabels } from "./draft-shape.ts";
 import { Field } from "./field.tsx";
 import type { FormProps, ScheduleForm } from "./form.ts";
 import { capitalized } from "./parts.tsx";
@@ -27,6 +29,7 @@ export function TimingFields(
 ) {
   const { form, change, invalid, isNew } = props;
   const bind = (field: "name" | "title" | "when" | "timezone") => ({
+    label: fieldLabels[field],
     value: form[field],
     isInvalid: invalid === field,
     onValue: (value: string) => change({ [field]: value }),
@@ -34,19 +37,16 @@ export function TimingFields(
   return (
     <Card title="Timing">
       <div class="stack">
-        {isNew && (
-          <Field label="Schedule name" required placeholder="nightly-backup" {...bind("name")} />
-        )}
-        <Field label="Title" hint="Optional. You can change it at any time." {...bind("title")} />
+        {isNew && <Field required placeholder="nightly-backup" {...bind("name")} />}
+        <Field hint="Optional. You can change it at any time." {...bind("title")} />
         <div class="schedules-fields">
           <Field
-            label="Expression"
             required
             isCode
             hint="Cron fields, @every 90s, @at TIME, @reboot or @always."
             {...bind("when")}
           />
-          <Field label="Time zone" list="schedules-zones" placeholder="UTC" {...bind("timezone")} />
+          <Field list="schedules-zones" placeholder="UTC" {...bind("timezone")} />
         </div>
         <datalist id="schedules-zones">
           {zones.map((zone) => (
@@ -106,7 +106,7 @@ export function Preview({
       <div role="status">
         {error && (
           <p class="notice" data-tone="danger">
-            {messageOf(error)}
+            {messageOf(formMessage(error, fieldLabels))}
           </p>
         )}
         {data && <p class="schedules-words">{capitalized(data.description)}</p>}

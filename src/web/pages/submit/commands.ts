@@ -1,8 +1,9 @@
+import { partName } from "../../../core/output/part-name.ts";
 import { executableType } from "../../../core/spec/file-reference.ts";
 import { shellWord } from "../../../present/shell-word.ts";
 import { commandVariable, isCommand } from "../../task-form/form-type.ts";
 import { options } from "../../task-form/options.ts";
-import { bodyOf, partName, type Submission } from "./submission.ts";
+import { bodyOf, type Submission } from "./submission.ts";
 
 export interface Target {
   /** The root of the REST API, with a slash at its end. */
@@ -66,8 +67,8 @@ function flag(name: string, value: string): string {
 }
 
 /**
- * Undefined if it would show a secret, or if a file's path has `=`, which curl cannot put into the
- * name of a part.
+ * Undefined if it would show a secret, or if a file's path has `=` or an escape such as `%22`,
+ * which curl cannot put into the name of a part.
  */
 export function curlCommand(
   submission: Submission,
@@ -76,7 +77,7 @@ export function curlCommand(
   if (submission.secrets) return undefined;
   const json = JSON.stringify(bodyOf(submission));
   const parts = submission.uploads.filter((upload) => "content" in upload);
-  if (parts.some(({ path }) => path.includes("="))) return undefined;
+  if (parts.some(({ path }) => /=|%(?:22|0D|0A)/.test(path))) return undefined;
   return joined([
     `curl ${url.includes("[") ? "-g " : ""}${shellWord(`${url}task/`)}`,
     ...(needsToken ? ['-H "Authorization: Bearer $BLANKET_TOKEN"'] : []),

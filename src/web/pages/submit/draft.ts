@@ -1,4 +1,6 @@
+import { isTable } from "../../../core/input/is-table.ts";
 import { jobScriptVariable } from "../../../core/job-script/variables.ts";
+import { shownLabels } from "../../../core/schedule/imported.ts";
 import type { ListedUpload } from "../../../core/spec/file-reference.ts";
 import { isMasked, masked } from "../../../core/task-type/mask.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -7,7 +9,7 @@ import { emptyRows, type VariableRow } from "../../task-form/changes.ts";
 import { withOrigins } from "../../task-form/draft-fields.ts";
 import type { FormType } from "../../task-form/form-type.ts";
 import type { OptionName, Texts } from "../../task-form/options.ts";
-import { textsOf } from "../../task-form/texts.ts";
+import { noneText, type Reading, textsOf } from "../../task-form/texts.ts";
 
 /** A file from this device, or one that the cluster has from an earlier task. */
 export type Upload =
@@ -18,6 +20,11 @@ export type Upload =
       readonly content: Blob;
       readonly executable?: boolean;
     };
+
+interface ExactOption {
+  readonly text: string;
+  readonly reading: Reading;
+}
 
 /** What the user has entered. It outlasts a change of the type. */
 export interface Draft {
@@ -35,6 +42,8 @@ export interface Draft {
   readonly secrets: readonly VariableRow[];
   /** Set for the copy of an array, whose items the node does not report. */
   readonly needsItems?: boolean;
+  /** The original's options that a text cannot express. Each applies while its text is unchanged. */
+  readonly exact?: Readonly<Partial<Record<OptionName, ExactOption>>>;
 }
 
 export const emptyDraft: Draft = {
@@ -64,20 +73,51 @@ export function draftOf(
       extras.push({ name, value });
     else values.set(name, value);
   }
+  // A task shows a kill grace only if it has its own.
   const own = Object.entries(optionsOf(task, type?.tags ?? [])).filter(
-    ([name, text]) => text !== type?.defaults[name as OptionName],
+    ([name, text]) => name === "killGrace" || text !== type?.defaults[name as OptionName],
   );
   const needsItems = hasItems(task);
-  const options = Object.fromEntries(own);
+  const options = { ...switchedOff(task, type), ...Object.fromEntries(own) };
   return {
     values,
     extras: withOrigins(extras),
     uploads,
     options,
+    exact: exactOptions(task, type),
     hidden,
     needsItems,
     secrets: withOrigins(emptyRows(task.secretNames)),
   };
+}
+
+/** The options that the type would add to the copy, although the original has none. */
+function switchedOff(task: TaskView, type: FormType | undefined): Texts {
+  // A member has no alerts of its own, and a step has the options of another type.
+  if (task.step !== null) return {};
+  const texts = textsOf(task);
+  const off = (type?.switchable ?? []).filter(
+    (name) => texts[name] === undefined && !(name === "to" && task.parent !== null),
+  );
+  return Object.fromEntries(off.map((name) => [name, noneText]));
+}
+
+/** Reading a text drops the spaces around each value, and adds to the type's data sets. */
+function exactOptions(task: TaskView, type: FormType | undefined): NonNullable<Draft["exact"]> {
+  const texts = textsOf(task);
+  const { name, cwd, stdin, outputs, checkpointPaths, driverOptions } = task;
+  const data = type?.switchable?.includes("data") ? ["", ...task.data] : task.data;
+  const labels = shownLabels(task.labels);
+  const values = { name, cwd, stdin, outputs, checkpointPaths, driverOptions, labels, data };
+  const exact = Object.entries(values).flatMap(([option, value]) => {
+    const text = texts[option as OptionName];
+    if (text === undefined || value === null) return [];
+    const words = isTable(value)
+      ? Object.entries(value).map((pair) => pair.join("="))
+      : [value].flat();
+    return [[option, { text, reading: { value, words } }]];
+  });
+  return Object.fromEntries(exact);
 }
 
 function isCopied(name: string, task: TaskView): boolean {

@@ -26,7 +26,7 @@ export function Equivalent({ submission }: { readonly submission: Submission }) 
             <small>
               {submission.secrets
                 ? "A curl command would show the secrets."
-                : "curl cannot upload a file with = in its path."}
+                : "curl cannot upload a file with =, %22, %0A or %0D in its path."}
             </small>
           ) : (
             <Command text={curl} />

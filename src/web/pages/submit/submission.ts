@@ -1,13 +1,16 @@
 import { BlanketError } from "../../../core/errors.ts";
 import { directivePattern, scriptsRunBy } from "../../../core/job-script/find.ts";
 import { limits } from "../../../core/limits.ts";
+import { dataPart, fileHead, ownBoundary } from "../../../core/output/part-name.ts";
 import { executableType } from "../../../core/spec/file-reference.ts";
 import { isMasked, isSecretName, masked } from "../../../core/task-type/mask.ts";
 import type { VariableRow } from "../../task-form/changes.ts";
 import { commandVariable, type FormType, isCommand } from "../../task-form/form-type.ts";
-import { optionNames, options, type OptionName, type Problems } from "../../task-form/options.ts";
-import { nested, optionAt, readOption } from "../../task-form/texts.ts";
+import { formMessage, variableProblems } from "../../task-form/messages.ts";
+import { optionNames, type OptionName, type Problems } from "../../task-form/options.ts";
+import { nested, optionAt, type Reading, readOption } from "../../task-form/texts.ts";
 import { type Draft, type Upload } from "./draft.ts";
+import { randomUuid } from "./uuid.ts";
 
 export interface Submission {
   readonly type: string;
@@ -25,16 +28,18 @@ export interface Submission {
 
 const itemOptions: readonly OptionName[] = ["range", "each", "matrix", "everyNode"];
 
-export function submissionOf(draft: Draft, type: FormType): Submission {
+export function submissionOf(draft: Draft, type: FormType, now = Date.now()): Submission {
   const problems: Record<string, string> = {};
   const read = optionNames.flatMap((name) => {
     const text = draft.options[name]?.trim() ?? "";
     if (text === "") return [];
-    const reading = readOption(options[name], text);
+    const reading = exactReading(draft, name) ?? readOption(name, text);
     if (!("problem" in reading)) return { name, ...reading };
     problems[name] = reading.problem;
     return [];
   });
+  if (Date.parse(draft.options.expires ?? "") <= now)
+    problems["expires"] = "This time has passed, so the task would never start. Enter a later one.";
   const isSet = (name: OptionName) => Boolean(draft.options[name]?.trim());
   if (!itemOptions.some(isSet)) {
     const ask = "Enter the items of the array: a range here, or a file of items, or a matrix.";
@@ -58,6 +63,12 @@ export function submissionOf(draft: Draft, type: FormType): Submission {
     uploads: draft.uploads,
     problems,
   };
+}
+
+/** The original's value, unless the user has changed the option. */
+function exactReading({ exact, options: texts }: Draft, name: OptionName): Reading | undefined {
+  const copied = exact?.[name];
+  return copied !== undefined && copied.text === texts[name] ? copied.reading : undefined;
 }
 
 function secretsOf(draft: Draft, problems: Record<string, string>): Record<string, string> {
@@ -135,11 +146,6 @@ export function bodyOf({
   return stored.length === 0 ? body : { ...body, uploads: stored };
 }
 
-/** The part named `data` is the JSON. */
-export function partName(path: string): string {
-  return path === "data" ? "./data" : path;
-}
-
 /** The text of the job script that the command runs, if that is a file from this device. */
 export async function jobScriptOf({ type, environment, uploads }: Submission) {
   const command = isCommand(type, commandVariable) ? environment[commandVariable] : undefined;
@@ -152,27 +158,30 @@ export async function jobScriptOf({ type, environment, uploads }: Submission) {
   return undefined;
 }
 
+/** `FormData` would not do, because it sends the names `a"b` and `a%22b` alike. */
 export function requestBody(submission: Submission, jobScript?: string): object {
-  const parts = submission.uploads.filter((upload) => "content" in upload);
-  if (parts.length === 0) return bodyOf(submission);
-  const form = new FormData();
-  form.append("data", JSON.stringify({ ...bodyOf(submission), jobScript }));
-  for (const { path, content, executable } of parts)
-    form.append(
-      partName(path),
-      executable ? new Blob([content], { type: executableType }) : content,
-    );
-  return form;
+  const files = submission.uploads.filter((upload) => "content" in upload);
+  if (files.length === 0) return bodyOf(submission);
+  const boundary = ownBoundary(randomUuid());
+  const parts = files.flatMap(({ path, content, executable }) => {
+    const type = executable ? executableType : undefined;
+    return [
+      fileHead(boundary, { path, destination: path, filename: "file", type }),
+      content,
+      "\r\n",
+    ];
+  });
+  const data = dataPart(boundary, JSON.stringify({ ...bodyOf(submission), jobScript }));
+  return new Blob([data, ...parts, `--${boundary}--\r\n`], {
+    type: `multipart/form-data; boundary=${boundary}`,
+  });
 }
 
 /** Assigns an error of the node to the fields that caused it. Empty if it names none. */
 export function problemsOf(error: unknown, submission: Submission): Problems {
   if (!(error instanceof BlanketError)) return {};
   const { code, details, message } = error;
-  if (code === "VARIABLE_MISSING" || code === "ENVIRONMENT_INVALID") {
-    const list = (details["problems"] ?? []) as readonly { name: string; message: string }[];
-    return Object.fromEntries(list.map((problem) => [`$${problem.name}`, problem.message]));
-  }
+  if (code === "VARIABLE_MISSING" || code === "ENVIRONMENT_INVALID") return variableProblems(error);
   if (code.startsWith("UPLOAD_")) return { files: message };
   if (code.startsWith("TYPE_") || code === "SECRET_MISSING") return { type: message };
   const field =
@@ -185,7 +194,7 @@ export function problemsOf(error: unknown, submission: Submission): Problems {
     message,
     submission.options.map((option) => option.name),
   );
-  return { [name === "uploads" ? "files" : name]: message };
+  return { [name === "uploads" ? "files" : name]: formMessage(error) };
 }
 
 function dependencyOn(id: unknown, { options: given }: Submission): string | undefined {

@@ -32,7 +32,7 @@ export function SubmitForm({ types, typeName, onType, initial, draftName }: Form
   const kept = useDraft(draftName, { shape: submitShape, current: initial });
   const draft = kept.form;
   const [refusals, setRefusals] = useState(0);
-  const { isBusy, refusal, submit, forget } = useSubmit(() => kept.release());
+  const { isBusy, refusal, submit, forget } = useSubmit(draftName, () => kept.release());
   const form = useFocusOnProblem<HTMLFormElement>(refusals);
   useLayoutEffect(
     () => form.current?.querySelector<HTMLElement>("textarea[aria-required=true]")?.focus(),
@@ -54,7 +54,9 @@ export function SubmitForm({ types, typeName, onType, initial, draftName }: Form
   };
   async function onSubmit(event: Event): Promise<void> {
     event.preventDefault();
-    if (!(await submit(submission, kept.lost.length > 0))) setRefusals((count) => count + 1);
+    // The expiry time may have passed since the form was drawn.
+    if (!(await submit(submissionOf(draft, type), kept.lost.length > 0)))
+      setRefusals((count) => count + 1);
   }
   function onKeyDown(event: KeyboardEvent): void {
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) form.current?.requestSubmit();
