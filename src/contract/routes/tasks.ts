@@ -59,7 +59,7 @@ export const sharedFilters = {
   search: Type.Optional(
     Type.String({
       description:
-        "Only tasks with this string in their id, name, labels, type, key, tags or environment values.",
+        "Only tasks with all of these words, in any case and order, in their id, name, labels, type, key, tags or environment values.",
       examples: ["make"],
     }),
   ),

@@ -56,7 +56,7 @@ export interface TaskFilter {
   readonly retried?: boolean;
   /** Whether Blanket made the task by itself. */
   readonly automatic?: boolean;
-  /** A substring of the id, name, labels, type, key, tags or environment values, in any case. */
+  /** Words that all occur in the id, name, labels, type, key, tags or environment values. */
   readonly search?: string;
 }
 
@@ -153,12 +153,11 @@ export function tagsMatch(
  * or a series of searches would reveal a masked value.
  */
 export function containsText(record: TaskRecord, wanted: string): boolean {
-  const text = wanted.toLowerCase();
   const { spec } = record.decided;
   const { type, name = "", key = "", labels = {}, tags, environment } = spec;
   const { variables } = maskVariables(spec, runVariables(undefined, spec));
   const pairs = Object.entries(labels).map((pair) => pair.join("="));
-  return [
+  const places = [
     record.id,
     type,
     name,
@@ -166,5 +165,13 @@ export function containsText(record: TaskRecord, wanted: string): boolean {
     ...pairs,
     ...userTags(tags),
     ...Object.keys(environment).map((each) => variables[each] ?? ""),
-  ].some((place) => place.toLowerCase().includes(text));
+  ];
+  return hasEveryWord(places, wanted);
+}
+
+/** Whether each word of a search is a part of one of the places, in any case and order. */
+export function hasEveryWord(places: readonly (string | null)[], search: string): boolean {
+  const text = places.join("\n").toLowerCase();
+  const words = search.toLowerCase().split(/\s+/);
+  return words.every((word) => text.includes(word));
 }

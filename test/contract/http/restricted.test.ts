@@ -295,6 +295,22 @@ describe("uploads", () => {
   });
 });
 
+describe("a search", () => {
+  it("needs each of its words in some field, and ignores spaces", async () => {
+    await submit({ type: "gpu", name: "nightly Ingest", labels: { crew: "data" } });
+    for (const [search, count] of [
+      ["crew=data ingest", 1],
+      [" INGEST  nightly ", 1],
+      ["ly inge", 1],
+      ["crew=data export", 0],
+      ["ingestcrew", 0],
+    ]) {
+      const query = new URLSearchParams({ count: "true", search });
+      expect((await admin("GET", `/task/?${query}`)).body).toBe(count);
+    }
+  });
+});
+
 describe("masked values", () => {
   it("never match a search", async () => {
     const environment = { URL: "postgres://u:pw7x@db/frogs", API_KEY: "s3cr3t" };
@@ -306,6 +322,7 @@ describe("masked values", () => {
       ["x@db", 0],
       ["s3cr", 0],
       ["db/frogs", 1],
+      ["db/frogs+s3cr", 0],
     ]) {
       expect((await admin("GET", `/task/?count=true&search=${search}`)).body).toBe(count);
       expect((await admin("GET", `/task/archived?search=${search}`)).body).toHaveLength(count);
