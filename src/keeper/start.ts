@@ -2,6 +2,7 @@ import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { StartLine } from "../contract/keeper/protocol.ts";
 import { limits } from "../core/limits.ts";
 import { formsToMask } from "../core/log/masker.ts";
+import { isPackRunner } from "../core/pack/report.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { launch, type LaunchResult, notRunnable } from "./launch.ts";
@@ -72,8 +73,8 @@ function spawn(state: KeeperState, line: StartLine, run: Run): void {
     turn();
   }
   const tap = io && { io, hangUp, hasLog: !isExec(line) };
-  const openOutput = () =>
-    (run.output ??= outputs.open({ directory, isHurried, secrets: run.secrets, user, tap }));
+  const opening = { directory, isHurried, user, tap, hasOwnOrder: isPackRunner(argv) };
+  const openOutput = () => (run.output ??= outputs.open({ ...opening, secrets: run.secrets }));
   const entries = confine(state, run);
   const command = { argv, directory, environment: { ...environment, ...ownVariables(run) } };
   const prefix = user === undefined ? readOnlyPrefix(line.readOnly) : [];

@@ -5,6 +5,7 @@ import {
   openSync,
   readSync,
   rmSync,
+  type Stats,
   writeSync,
 } from "node:fs";
 
@@ -13,14 +14,16 @@ import {
   formatLogOrder,
   hasShrunk,
   logOrderName,
+  logStart,
   parseLogOrder,
   thinned,
   type LogSizes,
 } from "../../core/log/order.ts";
+import type { LogStream } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import { moveNotesIn, noteFlags, notePath } from "./live-files.ts";
-import { logSize } from "./logs.ts";
+import { fileAt, logPlaces } from "./logs.ts";
 
 interface Watched {
   readonly directory: string;
@@ -30,10 +33,14 @@ interface Watched {
 }
 
 const lookEveryMs = 100;
-const empty: LogSizes = { stdout: 0, stderr: 0 };
+/** More than the longest entry. */
+const lastEntryBytes = 64;
 
 /**
  * Records the order in which a directory's two logs grow, until the returned function is called.
+ * The keeper records it more exactly if the output passes through its pipes, which that of a
+ * driver, an external worker or a standby does not.
+ *
  * All directories share one timer, which runs only while there is something to watch.
  */
 export function createOrderNotes(clock: Clock, log: Log): (directory: string) => () => void {
@@ -61,7 +68,7 @@ export function createOrderNotes(clock: Clock, log: Log): (directory: string) =>
   }
 
   return (directory) => {
-    const watched: Watched = { directory, seen: empty, isStderrLast: false };
+    const watched: Watched = { directory, seen: logStart, isStderrLast: false };
     all.add(watched);
     if (!isPlanned) plan();
     return () => {
@@ -71,32 +78,54 @@ export function createOrderNotes(clock: Clock, log: Log): (directory: string) =>
 }
 
 function finish(watched: Watched): void {
-  if (watched.isStderrLast) look(watched);
+  look(watched);
   if (watched.seen.stderr > 0) moveNotesIn(watched.directory);
 }
 
 function look(watched: Watched): void {
-  const { directory, seen, isStderrLast } = watched;
-  const stderr = logSize(directory, "stderr");
-  if (stderr === 0 && seen.stderr === 0) return;
-  const now = { stdout: logSize(directory, "stdout"), stderr };
-  const isDue = isStderrLast && now.stdout > seen.stdout;
+  const { directory, seen } = watched;
+  const err = logFile(directory, "stderr");
+  if (err.size === 0 && seen.stderr === 0) return;
+  const out = logFile(directory, "stdout");
+  const now = { stdout: out.size, stderr: err.size };
+  const hasOutGrown = now.stdout > seen.stdout;
+  const hasErrGrown = now.stderr !== seen.stderr;
+  const isErrFirst = hasOutGrown && hasErrGrown && out.mtimeMs > err.mtimeMs;
+  const wasStderrLast = watched.isStderrLast;
   watched.seen = now;
-  watched.isStderrLast = stderr !== seen.stderr || (isStderrLast && !isDue);
+  watched.isStderrLast = hasErrGrown ? !isErrFirst : wasStderrLast && !hasOutGrown;
   if (hasShrunk(seen, now)) rmSync(notePath(directory, logOrderName), { force: true });
-  else if (isDue) note(notePath(directory, logOrderName), seen);
+  else if (isErrFirst) note(directory, { stdout: seen.stdout, stderr: now.stderr });
+  else if (hasOutGrown && wasStderrLast) note(directory, seen);
+}
+
+type LogFile = Pick<Stats, "size" | "mtimeMs">;
+
+function logFile(directory: string, stream: LogStream): LogFile {
+  const [live, ended] = logPlaces(directory, stream);
+  return fileAt(live) ?? fileAt(ended) ?? { size: 0, mtimeMs: 0 };
 }
 
 /** Synchronous, so the last entry is written before the end is reported or the directory moved. */
-function note(path: string, sizes: LogSizes): void {
-  const fd = openSync(path, noteFlags);
+function note(directory: string, sizes: LogSizes): void {
+  const fd = openSync(notePath(directory, logOrderName), noteFlags);
   try {
+    const { size } = fstatSync(fd);
+    // The keeper saw this switch itself.
+    if (lastEntry(fd, size).stderr >= sizes.stderr) return;
     const line = formatLogOrder([sizes]);
-    if (fstatSync(fd).size + line.length > limits.logOrderBytesMax) thinOut(fd);
+    if (size + line.length > limits.logOrderBytesMax) thinOut(fd);
     writeSync(fd, line);
   } finally {
     closeSync(fd);
   }
+}
+
+function lastEntry(fd: number, size: number): LogSizes {
+  const bytes = Buffer.alloc(Math.min(size, lastEntryBytes));
+  readSync(fd, bytes, { position: size - bytes.length });
+  const [line = ""] = /[^\n]*\n$/.exec(bytes.toString()) ?? [];
+  return parseLogOrder(line)[0] ?? logStart;
 }
 
 function thinOut(fd: number): void {

@@ -14,6 +14,8 @@ export type LogOrder = readonly LogSizes[];
 /** The file, next to the logs, that stores their order. */
 export const logOrderName = "blanket.order";
 
+export const logStart: LogSizes = { stdout: 0, stderr: 0 };
+
 /** A sentinel that comes after every entry. */
 export const logEnds: LogSizes = { stdout: Infinity, stderr: Infinity };
 
@@ -37,9 +39,24 @@ export function hasShrunk(before: LogSizes, now: LogSizes): boolean {
   return now.stdout < before.stdout || now.stderr < before.stderr;
 }
 
-/** Drops every second entry from the older half, because the end of a log is read most. */
+/**
+ * Drops at least half of the older half of the entries, because the end of a log is read most. Only
+ * short intervals are merged, so a burst of switches does not cost the order of all earlier output.
+ */
 export function thinned(order: LogOrder): LogOrder {
-  return order.filter((_sizes, index) => index % 2 === 1 || index >= order.length / 2);
+  const olderCount = Math.floor(order.length / 2);
+  // Any two neighbours among the remaining intervals are longer than this together.
+  const mergedBytesMax = (4 * totalOf(order[olderCount])) / olderCount;
+  let keptAt = 0;
+  return order.filter((sizes, index) => {
+    if (index < olderCount && totalOf(order[index + 1]) - keptAt <= mergedBytesMax) return false;
+    keptAt = totalOf(sizes);
+    return true;
+  });
+}
+
+function totalOf({ stdout, stderr }: LogSizes = logStart): number {
+  return stdout + stderr;
 }
 
 /** The position that is `sizeBytes` before `end` in the interleaved log. A hole has no size. */
@@ -56,7 +73,7 @@ export function rewind(
     position[stream] -= step;
     left -= step;
   };
-  for (const start of [...order.toReversed(), { stdout: 0, stderr: 0 }]) {
+  for (const start of [...order.toReversed(), logStart]) {
     for (const stream of ["stderr", "stdout"] as const) {
       const hole = holes[stream];
       if (hole !== undefined && position[stream] > hole.from) {

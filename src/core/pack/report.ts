@@ -38,6 +38,11 @@ export interface ManifestItem {
 /** A manifest has the items' variables and commands, so no route serves a file with this prefix. */
 export const manifestPrefix = "blanket.manifest.";
 
+/** The runner's last argument is the name of its manifest. */
+export function isPackRunner(argv: readonly string[]): boolean {
+  return argv.at(-1)?.startsWith(manifestPrefix) === true;
+}
+
 /** It is on disk, so it has the names of secrets but not their values. */
 export interface Manifest {
   readonly argv: readonly string[];

@@ -347,7 +347,8 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   const task = replica.live(id);
   if (run === undefined || task === undefined) return;
   run.startedAt ??= at;
-  run.stopNotes ??= ports.files.noteLogOrder(id);
+  // The runner of a pack records the order itself.
+  if (!isPack(task.working.decided.spec)) run.stopNotes ??= ports.files.noteLogOrder(id);
   for (const listener of state.startListeners) listener();
   ports.metrics.count("tasks_started_total");
   retime(state, task.working);

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { logEnds } from "../../core/log/order.ts";
+import { logEnds, type LogOrder } from "../../core/log/order.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { LogPosition } from "../../ports/control/logs.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
@@ -52,7 +52,6 @@ export async function* logChanges(
   cursors: readonly Cursor[],
 ): AsyncGenerator<LogChange> {
   const { id, attempt } = log;
-  const isFirstRound = cursors.every(({ until }) => until === 0);
   for (const cursor of cursors) {
     cursor.ahead = empty;
     const sizeBytes = await files.logSize(id, cursor.stream, attempt);
@@ -61,17 +60,31 @@ export async function* logChanges(
     yield { kind: "truncated", stream: cursor.stream };
     cursor.offset = 0;
   }
-  const grownBytes = cursors
-    .map(({ until, offset }) => until - offset)
-    .filter((bytes) => bytes > 0);
-  // A follower that keeps up sees the order as accurately as the order file records it.
-  const isBehind = isFirstRound || Math.max(...grownBytes) > limits.logChunkBytes;
-  const order = isBehind && grownBytes.length > 1 ? await readLogOrder(files, id, attempt) : [];
+  const order = await orderOfRound(files, log, cursors);
   for (const sizes of [...order, logEnds]) {
     for (const cursor of cursors) {
       yield* changesUpTo(files, log, cursor, Math.min(sizes[cursor.stream], cursor.until));
     }
   }
+}
+
+/**
+ * The order of the new bytes. The task writes on while its logs are measured, so this also extends
+ * the round to all output that precedes what it has.
+ */
+async function orderOfRound(
+  files: ResultFiles,
+  { id, attempt }: Attempt,
+  [out, err]: readonly Cursor[],
+): Promise<LogOrder> {
+  if (out === undefined || err === undefined || err.until <= err.offset) return [];
+  out.until = Math.min(await files.logSize(id, out.stream, attempt), out.limit);
+  if (out.until <= out.offset) return [];
+  const order = await readLogOrder(files, id, attempt, out.offset);
+  const preceding = order.findLast(({ stdout }) => stdout < out.until)?.stderr ?? 0;
+  if (preceding > err.until)
+    err.until = Math.min(preceding, await files.logSize(id, err.stream, attempt), err.limit);
+  return order;
 }
 
 /** Reads whole chunks even if `end` is near, because each read may be an RPC. */

@@ -1,15 +1,19 @@
-import { closeSync, fchownSync, rmSync } from "node:fs";
+import { closeSync, fchownSync, fstatSync, renameSync, rmSync } from "node:fs";
 
 import type { RunUser } from "../../contract/keeper/as-user.ts";
 import type { ProcessStat } from "../../contract/proc/stat.ts";
 import { limits } from "../../core/limits.ts";
+import { livePath, logStreams } from "../../core/log/live.ts";
 import { createMasker } from "../../core/log/masker.ts";
+import { logOrderName } from "../../core/log/order.ts";
 import { codeOf, errorCode } from "../error-code.ts";
 import { isStill } from "../process/processes.ts";
 import { openTap, type TapOpening } from "../streams/tap.ts";
+import { nothing } from "../timer.ts";
 import type { Loss } from "./disk.ts";
 import { checkRoomForLogs, completeLogs, logPaths, openLog, recoverLogs } from "./log-files.ts";
 import { appendLine, writeLine } from "./notices.ts";
+import { createOrderFile, type OrderFile } from "./order-file.ts";
 import type { Output } from "./output.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
 import type { PipePair, PipePool } from "./pipe-pool.ts";
@@ -64,12 +68,13 @@ interface Opening {
   readonly isHurried: () => boolean;
   readonly secrets: readonly string[];
   readonly user: RunUser | undefined;
+  /** The command records the order of its logs itself. */
+  readonly hasOwnOrder: boolean;
   readonly tap?: (Pick<TapOpening, "io" | "hangUp"> & { readonly hasLog: boolean }) | undefined;
 }
 
 function open(pipes: Pipes | undefined, opening: Opening): Output {
-  const { directory, isHurried, secrets, user } = opening;
-  const isMasked = secrets.length > 0;
+  const { directory, secrets, user } = opening;
   const paths = logPaths(directory, true);
   const pair = pipes?.pool.take(user);
   const files: (number | undefined)[] = paths.map(() => undefined);
@@ -92,13 +97,8 @@ function open(pipes: Pipes | undefined, opening: Opening): Output {
     throw error;
   }
   if (user !== undefined) handOver(opened, pair, user);
-  for (const [index, opener] of openers.entries()) {
-    pair?.pipes[index]?.pump.attach(
-      opener,
-      isHurried,
-      isMasked ? createMasker(secrets) : undefined,
-    );
-  }
+  const order = orderOf(directory, files);
+  if (pair !== undefined) attachPumps(pair, openers, order, opening);
 
   let isReleased = false;
   function release(done: (loss: Loss | undefined) => void): void {
@@ -123,10 +123,42 @@ function open(pipes: Pipes | undefined, opening: Opening): Output {
       release((loss) => {
         const wasOpened = files.map((file) => file !== undefined);
         const code = completeLogs(directory, wasOpened);
+        if (order.close()) moveOrderIn(directory);
         done(loss ?? lossOf(code));
       }),
-    discard: () => release(() => remove(paths)),
+    discard: () => release(() => remove(order.close() ? [...paths, orderPath(directory)] : paths)),
   };
+}
+
+function attachPumps(
+  { pipes }: PipePair,
+  openers: readonly (() => number)[],
+  order: OrderFile,
+  { isHurried, secrets, hasOwnOrder }: Opening,
+): void {
+  for (const [index, stream] of logStreams.entries()) {
+    const file = openers[index];
+    if (file === undefined) continue;
+    const masker = secrets.length > 0 ? createMasker(secrets) : undefined;
+    const willWrite = hasOwnOrder ? nothing : () => order.willWrite(stream);
+    pipes[index]?.pump.attach({ file, isHurried, masker, willWrite });
+  }
+}
+
+function orderOf(directory: string, files: readonly (number | undefined)[]): OrderFile {
+  return createOrderFile(orderPath(directory), () => {
+    const [stdout = 0, stderr = 0] = files.map((file) => file && fstatSync(file).size);
+    return { stdout, stderr };
+  });
+}
+
+function orderPath(directory: string): string {
+  return livePath(directory, logOrderName);
+}
+
+/** If it cannot be moved, the daemon reads it where it is. */
+function moveOrderIn(directory: string): void {
+  codeOf(() => renameSync(orderPath(directory), `${directory}/${logOrderName}`));
 }
 
 /** Otherwise the command or the change of owner needs the files at the start. */

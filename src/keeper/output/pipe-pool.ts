@@ -5,8 +5,9 @@ import { limits } from "../../core/limits.ts";
 import { codeOf } from "../error-code.ts";
 import { signal } from "../process/processes.ts";
 import type { HelperStarter } from "../process/spawner.ts";
+import { createDisk, type Disk } from "./disk.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
-import { createPumps, type Pump } from "./pump.ts";
+import { createPumpPair, type Pump } from "./pump.ts";
 import { idleNote, maskingNote, standbyArgv, standbyName, standbyNote } from "./standby.ts";
 
 /** The pipes for one run's stdout and stderr, with their standby. */
@@ -55,7 +56,7 @@ interface Pair extends PipePair {
 const heldMsMax = 1_000;
 
 export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): PipePool {
-  const createPump = createPumps(calls);
+  const disk = createDisk();
   const standbyInput = openLifeline(calls);
   const idle = new Set<Pair>();
   /** A retired standby stays here, without a pair, until it has ended. */
@@ -98,7 +99,7 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
     try {
       pair.noteFile = calls.memoryFile(standbyName);
       const stray = (pipe: Pipe) => (idle.has(pair) ? retire(pair) : reopen(calls, pipe));
-      while (pair.pipes.length < 2) addPipe(pair, calls, createPump, stray);
+      addPipes(pair, calls, disk, stray);
       startStandby(pair);
       return pair;
     } catch (error) {
@@ -168,18 +169,25 @@ function emptyPair(calls: PipeCalls, released: () => void): Pair {
   return pair;
 }
 
-function addPipe(
+function addPipes(
   { pipes }: Pair,
   calls: PipeCalls,
-  createPump: ReturnType<typeof createPumps>,
+  disk: Disk,
   stray: (pipe: Pipe) => unknown,
 ): void {
-  const [readEnd, firstWriteEnd] = calls.pipe();
-  // That one is non-blocking, which commands do not expect.
-  closeSync(firstWriteEnd);
-  const pipe: Pipe = { readEnd, writeEnd: undefined, pump: createPump(readEnd, () => stray(pipe)) };
-  pipes.push(pipe);
-  pipe.writeEnd = calls.openWriteEnd(readEnd);
+  const createPump = createPumpPair(calls, disk);
+  while (pipes.length < 2) {
+    const [readEnd, firstWriteEnd] = calls.pipe();
+    // That one is non-blocking, which commands do not expect.
+    closeSync(firstWriteEnd);
+    const pipe: Pipe = {
+      readEnd,
+      writeEnd: undefined,
+      pump: createPump(readEnd, () => stray(pipe)),
+    };
+    pipes.push(pipe);
+    pipe.writeEnd = calls.openWriteEnd(readEnd);
+  }
 }
 
 function closePair({ pipes, noteFile }: Pair): void {

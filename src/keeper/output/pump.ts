@@ -4,7 +4,6 @@ import type { Masker } from "../../core/log/masker.ts";
 import { codeOf } from "../error-code.ts";
 import {
   countLoss,
-  createDisk,
   type Disk,
   fullDiskRetryMs,
   isFullDisk,
@@ -20,14 +19,19 @@ import type { PipeCalls, PipeWatch } from "./pipe-calls.ts";
  */
 export interface Pump {
   /** While the disk is full the pump waits, unless `isHurried()`: then it discards and counts. */
-  attach(file: Sink["file"], isHurried: () => boolean, masker: Masker | undefined): void;
+  attach(target: Target): void;
   /** Writes what the pipe holds now, and detaches. Calls `done` at once if the pipe is empty. */
   drain(done: (loss: Loss | undefined) => void): void;
   close(): void;
 }
 
-interface Job extends Sink {
+interface Target extends Sink {
   readonly masker: Masker | undefined;
+  /** Called before each write. */
+  readonly willWrite: () => void;
+}
+
+interface Job extends Target {
   done?: (loss: Loss | undefined) => void;
   /** Bounds the final drain, because a process outside the run may hold the pipe and write on. */
   leftBytes: number;
@@ -40,19 +44,39 @@ interface PumpState {
   readonly watch: PipeWatch;
   job: Job | undefined;
   isPaused: boolean;
+  /** The pumps of the run's stdout and stderr, including this one. */
+  readonly pair: readonly PumpState[];
+  /** The other pipe already had data when this pump paused. */
+  isOtherNext: boolean;
 }
 
-/** Returns a factory of pumps. `stray` is called if data arrives while a pump is not attached. */
-export function createPumps(calls: PipeCalls): (pipe: number, stray: () => void) => Pump {
-  const disk = createDisk();
+/** `stray` is called if data arrives while the pump is not attached. */
+type PumpFactory = (pipe: number, stray: () => void) => Pump;
+
+/**
+ * Returns the factory for one pair of pipes. The event loop reports pipes in the order in which
+ * they became readable, so the pumps write in the command's order as long as they take turns.
+ */
+export function createPumpPair(calls: PipeCalls, disk: Disk): PumpFactory {
+  const pair: PumpState[] = [];
   return (pipe, stray) => {
     const watch = calls.watch(pipe, () =>
       pump.job === undefined ? stray() : step(pump, pump.job),
     );
-    const pump: PumpState = { calls, disk, pipe, watch, job: undefined, isPaused: false };
+    const pump: PumpState = {
+      calls,
+      disk,
+      pipe,
+      watch,
+      pair,
+      job: undefined,
+      isPaused: false,
+      isOtherNext: false,
+    };
+    pair.push(pump);
     return {
-      attach(file, isHurried, masker) {
-        pump.job = { file, isHurried, masker, leftBytes: Number.POSITIVE_INFINITY };
+      attach(target) {
+        pump.job = { ...target, leftBytes: Number.POSITIVE_INFINITY };
       },
       drain(done) {
         if (pump.job === undefined) return done(undefined);
@@ -67,6 +91,7 @@ export function createPumps(calls: PipeCalls): (pipe: number, stray: () => void)
 function step(pump: PumpState, job: Job): void {
   const { calls, disk, pipe } = pump;
   if (job.masker !== undefined) return copyMasked(pump, job, job.masker);
+  job.willWrite();
   if (!disk.isSlow()) return splice(pump, job);
   pause(pump);
   disk.writeInBackground(
@@ -104,6 +129,7 @@ function copyMasked(pump: PumpState, job: Job, masker: Masker): void {
 }
 
 function put(pump: PumpState, job: Job, bytes: Uint8Array, done: () => void): void {
+  if (bytes.length > 0) job.willWrite();
   writeAll(pump.disk, job, bytes, {
     waits: () => pause(pump),
     done() {
@@ -125,14 +151,22 @@ function advance(pump: PumpState, job: Job, bytes: number): void {
   });
 }
 
+/** Both pipes wait, or later output could overtake on the other one. */
 function pause(pump: PumpState): void {
+  const { calls, pair } = pump;
+  if (pump.isPaused) return;
   pump.isPaused = true;
-  pump.watch.pause();
+  pump.isOtherNext = pair.some((other) => other !== pump && calls.unreadBytes(other.pipe) > 0);
+  for (const { watch } of pair) watch.pause();
 }
 
+/** If both pipes have data, the one that is watched first is reported first. */
 function resume(pump: PumpState): void {
   pump.isPaused = false;
-  pump.watch.resume();
+  if (pump.pair.some(({ isPaused }) => isPaused)) return;
+  const others = pump.pair.filter((other) => other !== pump);
+  const turns = pump.isOtherNext ? [...others, pump] : [pump, ...others];
+  for (const { watch } of turns) watch.resume();
 }
 
 const noBytes = new Uint8Array(0);

@@ -4,11 +4,16 @@ import { logEndBytes } from "../../core/data/refused-write.ts";
 import { limits } from "../../core/limits.ts";
 import { defaultLogBytesMax, headBytes, holeFor, shareBeside } from "../../core/log/hole.ts";
 import { createMasker } from "../../core/log/masker.ts";
+import { logOrderName } from "../../core/log/order.ts";
 import { holeLine } from "../../core/log/rest.ts";
 import { afterTokenAt, rangeAround, tokenBytesMax } from "../../core/log/task-token.ts";
 import type { Cut, ItemDetails } from "../../core/pack/report.ts";
+import type { LogStream } from "../../core/task/results.ts";
 import { codeOf } from "../error-code.ts";
-import type { PipeCalls } from "../output/pipe-calls.ts";
+import { createOrderFile } from "../output/order-file.ts";
+import { createPipeCalls, type PipeCalls } from "../output/pipe-calls.ts";
+import type { Koffi } from "../process/posix-spawner.ts";
+import { watchArrivals } from "./arrivals.ts";
 
 /** The bytes that an item has added to the pack's logs. */
 interface Logged extends Pick<ItemDetails, "cuts"> {
@@ -31,17 +36,20 @@ const buffer = Buffer.allocUnsafe(64 * 1024);
 const noBytes: Uint8Array = new Uint8Array();
 
 /** Copies the items' output to this process's own, and cuts it as `trimLogs` cuts a task's. */
-export function createItemLogs(calls: PipeCalls, rules: LogRules) {
+export function createItemLogs(koffi: Koffi, rules: LogRules) {
+  const calls = createPipeCalls(koffi);
   let fixed: number | undefined;
   /** Stays the same for the rest of the item. */
   const limit = (): number => (fixed ??= rules.bytesMax ?? limitOnDisk(rules));
-  const out = createLog(calls, 1, rules, limit);
-  const err = createLog(calls, 2, rules, limit);
+  const writerOf = createWriters(rules.directory);
+  const out = createLog(calls, writerOf("stdout"), rules, limit);
+  const err = createLog(calls, writerOf("stderr"), rules, limit);
+  const firstWritten = watchArrivals(koffi, [out.ends[0], err.ends[0]]);
   return {
     pipes: [out.ends, err.ends] as const,
     copy(): void {
-      out.copy();
-      err.copy();
+      const turns = firstWritten() === err.ends[0] ? [err, out] : [out, err];
+      for (const log of turns) log.copy();
     },
     /** The last `logEndBytes` of the current item's stderr, if the rules ask for them. */
     stderrEnd: err.lastBytes,
@@ -54,6 +62,20 @@ export function createItemLogs(calls: PipeCalls, rules: LogRules) {
       if (!stdout && !stderr) return sizes;
       return { ...sizes, cuts: { ...(stdout && { stdout }), ...(stderr && { stderr }) } };
     },
+  };
+}
+
+/** Writes all of the bytes to one of the pack's logs, and returns their count. */
+type Write = (bytes: Uint8Array) => number;
+
+/** The keeper cannot record the order, because one of its reads can hold many items' output. */
+function createWriters(directory: string): (stream: LogStream) => Write {
+  const sizes = { stdout: 0, stderr: 0 };
+  const order = createOrderFile(`${directory}/${logOrderName}`, () => sizes);
+  return (stream) => (bytes) => {
+    if (bytes.length > 0) order.willWrite(stream);
+    sizes[stream] += bytes.length;
+    return writeAll(stream === "stdout" ? 1 : 2, bytes);
   };
 }
 
@@ -70,7 +92,7 @@ function keptBytes(sizeBytes: number, [from, to, lineBytes]: Cut = [0, 0, 0]): n
 /** Secrets are masked here and not by the keeper, which would shift the bytes that were counted. */
 function createLog(
   calls: PipeCalls,
-  target: number,
+  write: Write,
   { secrets, directory, keepsEnd }: LogRules,
   limit: () => number,
 ) {
@@ -87,7 +109,7 @@ function createLog(
 
   function add(bytes: Uint8Array): void {
     if (keepsEnd) last = Buffer.concat([last, bytes.subarray(-logEndBytes)]).subarray(-logEndBytes);
-    const live = writeAll(target, bytes.subarray(0, Math.max(0, liveBytes() - size)));
+    const live = write(bytes.subarray(0, Math.max(0, liveBytes() - size)));
     const error = live < bytes.length && codeOf(() => ring.put(bytes.subarray(live), size + live));
     size += bytes.length;
     if (error) lostTo = size;
@@ -99,10 +121,10 @@ function createLog(
     if (lostTo > 0)
       hole = { from: liveBytes(), to: Math.max(lostTo + tokenBytesMax, hole?.to ?? 0) };
     hole &&= { ...hole, to: afterToken(ring, hole.to, size) };
-    copyOut(ring, target, liveBytes(), hole?.from ?? size);
+    copyOut(ring, write, liveBytes(), hole?.from ?? size);
     if (hole === undefined) return undefined;
-    const lineBytes = writeAll(target, holeLine(hole));
-    copyOut(ring, target, hole.to, size);
+    const lineBytes = write(holeLine(hole));
+    copyOut(ring, write, hole.to, size);
     return [hole.from, hole.to, lineBytes];
   }
 
@@ -144,8 +166,8 @@ function afterToken(ring: Ring, offset: number, size: number): number {
   return afterTokenAt(offset, Buffer.concat(parts));
 }
 
-function copyOut(ring: Ring, target: number, from: number, to: number): void {
-  for (const part of ring.read(from, to)) writeAll(target, part);
+function copyOut(ring: Ring, write: Write, from: number, to: number): void {
+  for (const part of ring.read(from, to)) write(part);
 }
 
 /** An unlinked file of at most `limit()`. It keeps a log's head, and the rest of it is a ring. */

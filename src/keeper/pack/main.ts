@@ -19,7 +19,6 @@ import { itemCodes } from "../../core/spec/pack.ts";
 import { hiddenValues } from "../../core/task-type/hidden-values.ts";
 import { nextAttempt } from "../../core/task/retry.ts";
 import { type Confinement, confinementVariable } from "../limits/guard.ts";
-import { createPipeCalls } from "../output/pipe-calls.ts";
 import { createChildren } from "./children.ts";
 import { createDirectories } from "./directories.ts";
 import { createItemLimits } from "./item-limits.ts";
@@ -52,7 +51,7 @@ const ofItems = manifest.items.map(({ variables, text }) => ({ ...variables, BLA
 const inOutput = [...secrets, ...hiddenValues(shared, ...ofItems).flatMap(formsToMask)];
 const directories = createDirectories(process.cwd(), manifest, secrets);
 const koffi = await loadKoffi();
-const logs = createItemLogs(createPipeCalls(koffi), {
+const logs = createItemLogs(koffi, {
   secrets: inOutput,
   bytesMax: manifest.logBytesMax,
   slots: manifest.slots ?? 1,

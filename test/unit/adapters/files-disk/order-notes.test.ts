@@ -2,12 +2,20 @@
  * Goal: the order of two logs is noted where it is needed, within a bound, and nowhere else.
  * Method: real files that grow between the ticks of a clock that is moved by hand.
  */
-import { appendFileSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  readFileSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 
 import { expect, it } from "vitest";
 
 import { createOrderNotes } from "../../../../src/adapters/files-disk/order-notes.ts";
 import { limits } from "../../../../src/core/limits.ts";
+import { thinned } from "../../../../src/core/log/order.ts";
 import type { LogStream } from "../../../../src/core/task/results.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../../doubles/silent-log.ts";
@@ -35,6 +43,39 @@ it("a note is made only where stdout goes on after stderr, up to the very end", 
   stop();
   await write("stderr", "stdout", "stdout");
   expect(readFileSync(path, "utf8")).toBe("2-4\n6-6\n");
+});
+
+it.each([
+  { outAt: 2, errAt: 1, notes: "0-2\n" },
+  { outAt: 1, errAt: 2, notes: "" },
+  { outAt: 1, errAt: 1, notes: "" },
+])("logs that grew between two looks are ordered by their times (%#)", async (given) => {
+  const { directory, path, stop } = await watched();
+  writeFileSync(`${directory}/blanket.stdout.log`, "o\n");
+  writeFileSync(`${directory}/blanket.stderr.log`, "e\n");
+  utimesSync(`${directory}/blanket.stdout.log`, given.outAt, given.outAt);
+  utimesSync(`${directory}/blanket.stderr.log`, given.errAt, given.errAt);
+  stop();
+  expect(existsSync(path) ? readFileSync(path, "utf8") : "").toBe(given.notes);
+});
+
+it("a switch that the keeper has noted is not noted again", async () => {
+  const { path, write, stop } = await watched();
+  writeFileSync(path, "0-2\n");
+  await write("stderr", "stdout");
+  stop();
+  expect(readFileSync(path, "utf8")).toBe("0-2\n");
+});
+
+it("a burst of switches does not displace the notes of long runs of output", () => {
+  const long = [1, 2, 3].map((n) => ({ stdout: n * 10_000, stderr: n * 10_000 }));
+  let order = long;
+  for (let n = 30_001; n < 80_000; n += 1) {
+    order.push({ stdout: n, stderr: n });
+    if (order.length > 4_000) order = [...thinned(order)];
+  }
+  expect(order.length).toBeLessThanOrEqual(4_000);
+  expect(order.slice(0, 3)).toEqual(long.slice(0, 3));
 });
 
 it("older notes make room for new ones", async () => {

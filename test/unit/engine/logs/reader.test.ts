@@ -64,6 +64,37 @@ function reading(asked: Partial<LogReading> = {}) {
   };
 }
 
+describe("the order of a growing log", () => {
+  it("holds for what was written between two reads", async () => {
+    const { files, clock, read, end, lines } = reading();
+    files.write(id, stdout, "a\n");
+    const done = read();
+    await clock.run(100);
+    files.write(id, stderr, "b\n");
+    files.write(id, "blanket.order", `${"0-0\n".repeat(1_000)}2-2\n`);
+    files.write(id, stdout, "a\nc\n");
+    end("SUCCESS");
+    await done;
+    expect(lines()).toEqual(["a", "b", "c"]);
+  });
+
+  it("holds for what was written while the logs were measured", async () => {
+    const { files, read, lines } = reading({ follow: false });
+    const { logSize } = files;
+    const writes = [
+      () => [files.write(id, stdout, "a\n"), files.write(id, stderr, "b\n")],
+      () => [
+        files.write(id, stderr, "b\nc\n"),
+        files.write(id, "blanket.order", "2-4\n"),
+        files.write(id, stdout, "a\nd\n"),
+      ],
+    ];
+    files.logSize = (...given) => logSize(...given).finally(writes.shift());
+    await read();
+    expect(lines()).toEqual(["a", "b", "c", "d"]);
+  });
+});
+
 describe("what is there", () => {
   it("comes in the order that was noted, whatever else stands among the notes", async () => {
     const { files, read, lines } = reading({ follow: false, from: { stdout: 2, stderr: 0 } });
