@@ -41,6 +41,9 @@ export const gpuSharesFeature = "gpu-shares";
 /** Tasks that get the variables of a batch system, because they run a job script. */
 export const jobScriptsFeature = "job-scripts";
 
+/** A node understands `around` and `span` in a search of its log. No spec requires it. */
+export const logPlacesFeature = "log-places";
+
 /** The option `killGraceMs`, and the key `kill_grace` of `[[schedule]]`. */
 export const killGraceFeature = "kill-grace";
 
@@ -199,6 +202,7 @@ export const supportedFeatures: readonly string[] = [
   dataFeature,
   "data-version",
   jobScriptsFeature,
+  logPlacesFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

@@ -45,6 +45,9 @@ test("an item has its own view, logs, attempts and files", async () => {
   expect(await text(`/task/${id}/log/raw?item=2&attempt=1&offset=1`)).toBe(".1\n");
   expect(await text(`/task/${id}/log/tail?item=3&n=1&stream=stdout`)).toBe("99999\n");
   expect(await text(`/task/${id}/log/search?item=2&text=e`)).toContain('"line":1,"text":"e2"');
+  expect(await text(`/task/${id}/log/find?item=2&attempt=1&text=2.1`)).toContain(
+    '{"total":1,"skipped":0,"places":[{"stream":"stdout","from":0,"to":4,"position":"0-0"}]}',
+  );
   expect(await text(`/results/${id}/made?item=1`)).toBe("x\n");
   expect(await json(`/results/${id}/?item=2`)).toMatchObject([{ sizeBytes: 3 }, { sizeBytes: 4 }]);
   for (const query of ["item=4", "item=1&attempt=2"])

@@ -47,6 +47,27 @@ describe.concurrent("a task", () => {
     expect(await text(`/results/${id}/blanket.stderr.log`)).toBe("a\nb\n");
   });
 
+  test("has no secret that a search of its log confirms", async ({ expect }) => {
+    const script = 'echo "frog $API_TOKEN $BLANKET_TASK_TOKEN"; echo "$BLANKET_TASK_TOKEN" > token';
+    const environment = { API_TOKEN: "hunter2-Hunter2-hunter2" };
+    const { id } = await node.submit(bashTask(script, { environment }));
+    await node.reaches(id, "SUCCESS");
+    const token = readFileSync(join(resultsOf(id), "token"), "utf8").trim();
+    const find = (wanted: string) =>
+      text(`/task/${id}/log/find?text=${encodeURIComponent(wanted)}`);
+    expect(await find("FROG")).toContain('"total":1,');
+    for (const secret of ["frog h", token.slice(-8)])
+      expect(await find(secret)).toContain('"total":0,');
+  });
+
+  test("sends its log without overwritten progress, if asked to", async ({ expect }) => {
+    const { id } = await run(String.raw`printf '\r%s' $(seq 1000 1999) done; echo`);
+    expect(await text(`/task/${id}/log/bytes?skipOverwritten=true`)).toContain(
+      `event: skip\nid: 5000-0\ndata: {"stream":"stdout","sizeBytes":5000}\n\nevent: stdout\nid: 5006-0\ndata: ${btoa("\rdone\n")}`,
+    );
+    expect(await text(`/task/${id}/log/bytes`)).not.toContain("event: skip");
+  });
+
   test("keeps the output of process substitutions", async ({ expect }) => {
     const teed = await run(
       "exec > >(sleep 0.1; tee run.txt) 2>&1; echo important; exit 1",

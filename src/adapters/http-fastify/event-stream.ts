@@ -49,6 +49,10 @@ export function formatLogEvent(event: LogEvent | LogByteEvent, choice: LogChoice
       const data = JSON.stringify({ stream, sizeBytes, isTailOnly });
       return formatEvent({ name: "cut", id: formatLogPosition(event.position, choice), data });
     }
+    case "skip": {
+      const data = JSON.stringify({ stream: event.stream, sizeBytes: event.sizeBytes });
+      return formatEvent({ name: "skip", id: formatLogPosition(event.position, choice), data });
+    }
     case "idle":
       return heartbeat;
     case "end": {

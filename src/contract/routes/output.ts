@@ -90,13 +90,18 @@ export const followLogBytes = {
           examples: ["11-0"],
         }),
       ),
+      skipOverwritten: Type.Optional(
+        Type.Boolean({
+          description: "Send a `skip` event instead of the earlier states of a long progress line.",
+        }),
+      ),
     },
     { additionalProperties: false },
   ),
   answers: {
     200: plainBody(
       "text/event-stream",
-      "An event stream of `stdout`, `stderr` and `cut` events. The last event is `end`.",
+      "An event stream of `stdout`, `stderr`, `cut` and `skip` events. The last event is `end`.",
       'event: stdout\nid: 10-0\ndata: ZnJvZ3MgPSA1Cg==\n\nevent: end\ndata: {"state":"SUCCESS"}\n\n',
     ),
   },
@@ -187,6 +192,35 @@ export const searchLog = {
     ),
   },
   errors: ["STREAMS_TOO_MANY", ...outputErrors],
+} as const satisfies Route;
+
+export const findInLog = {
+  ...searchLog,
+  path: "/task/:id/log/find",
+  summary: "Count the lines of a task's log that show a text, and get the places of some.",
+  query: Type.Object(
+    {
+      ...searchLog.query.properties,
+      text: Type.String({
+        description: `Literal text in any case: one line of up to ${limits.logSearchCharactersMax} characters. Escape sequences and overwritten progress lines are ignored.`,
+        examples: ["frogs"],
+      }),
+      around: Type.Optional(
+        Type.String({
+          description: `List up to ${limits.logPlacesEachWay} matches on each side of this position, which has the form of a log event's id. Default: the end of the log.`,
+          examples: ["11-0"],
+        }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
+  answers: {
+    200: plainBody(
+      "text/event-stream",
+      "An event stream with one `places` event, and then `end`.",
+      'event: places\ndata: {"total":1,"skipped":0,"places":[{"stream":"stdout","from":0,"to":10,"position":"0-0"}]}\n\nevent: end\ndata: {}\n\n',
+    ),
+  },
 } as const satisfies Route;
 
 export const logOrder = {

@@ -94,6 +94,8 @@ export const fileLimits = {
   logSearchCharactersMax: 1_000,
   /** What a search returns of a line, on each side of its first match. */
   logExcerptCharacters: 1_000,
+  /** The matches that are listed on each side of a position. A viewer then asks for the next. */
+  logPlacesEachWay: 100,
   /** The logs that one command searches at once: enough to hide the round trips. */
   logSearchesAheadMax: 8,
   /** An attempt's log order file: a few thousand entries. Beyond that, older ones are thinned. */

@@ -24,7 +24,7 @@ export interface LogGap {
 export type LogFinding = LogMatch | LogGap | ({ readonly kind: "loss" } & LogLoss);
 
 /** One batch for each part of the log that was read. It may be empty. */
-export type LogFindings = AsyncIterable<readonly LogFinding[]>;
+export type LogFindings<Finding = LogFinding> = AsyncIterable<readonly Finding[]>;
 
 export type LogPart = { readonly kind: "bytes"; readonly bytes: Uint8Array } | LogGap;
 

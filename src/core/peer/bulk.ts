@@ -5,12 +5,23 @@ import { type DataTree, isDataTree } from "../spec/data-use.ts";
 import { type StreamRequest, streamVerbs } from "../stream/request.ts";
 import type { ArchivePart, ByteRange, ItemPart, LogStream } from "../task/results.ts";
 
+/** An item's part of one of its pack's logs. */
+export interface LogSpan {
+  readonly range: ByteRange;
+  /** The bytes that the runner dropped. The range has a line of `lineBytes` instead. */
+  readonly cut?: readonly [from: number, to: number, lineBytes: number];
+}
+
 /** A search for literal text in one log file. */
 export interface LogSearch {
   readonly id: TaskId;
   readonly stream: LogStream;
   readonly attempt?: number;
   readonly text: string;
+  /** Asks for the places around this offset, as `findPlaces` gives them, instead of the lines. */
+  readonly around?: number;
+  /** Searches only this part, as if it were the whole log. */
+  readonly span?: LogSpan;
 }
 
 /** A request that gets its own stream, separate from the control stream. */
@@ -113,10 +124,17 @@ function readLimits({ scope, own, maxPriority }: Fields): CallerLimits {
 
 function readSearchRequest(
   task: Pick<LogSearch, "id" | "attempt">,
-  { stream, text }: Fields,
+  { stream, text, around, span }: Fields,
 ): BulkRequest | undefined {
   if (typeof text !== "string" || (stream !== "stdout" && stream !== "stderr")) return undefined;
-  return { kind: "search", ...task, stream, text };
+  if (text === "" || (span !== undefined && !isLogSpan(span))) return undefined;
+  const part = { ...(typeof around === "number" && { around }), ...(span && { span }) };
+  return { kind: "search", ...task, stream, text, ...part };
+}
+
+function isLogSpan(value: unknown): value is LogSpan {
+  const { range, cut = [0, 0, 0] }: Fields = value ?? {};
+  return isByteRange(range) && Array.isArray(cut) && cut.length === 3 && isByteRange(cut);
 }
 
 function readArchivePart(fields: Fields): ArchivePart {

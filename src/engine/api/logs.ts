@@ -6,6 +6,7 @@ import { newestAttemptOf } from "../../core/record/holder.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type {
+  FindRequest,
   ItemChoice,
   OnTailOnly,
   OutputControl,
@@ -21,6 +22,7 @@ import type { StreamSlots } from "../base/stream-slots.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
 import { listItems } from "../items/list-items.ts";
 import { type OpenItem, openItem } from "../items/open-item.ts";
+import { findInStreams } from "../logs/find.ts";
 import { createLogFiles } from "../logs/kept-tail.ts";
 import { readLogEvents } from "../logs/line-reader.ts";
 import {
@@ -103,6 +105,8 @@ function outputApi(deps: LogApiDeps, choice?: ItemChoice): OutputControl {
     logLosses: async (id, attempt) => allLosses(logsOf(await open(id, attempt), attempt)),
     searchLog: async (id, request, signal) =>
       searchLog(await open(id, request.attempt), request, signal),
+    findInLog: async (id, request, signal) =>
+      findInLog(await open(id, request.attempt), request, signal),
     async logOrder(idOrPrefix, attempt) {
       const { id, files } = await open(idOrPrefix, attempt);
       const order = await readLogOrder(files, id, attempt);
@@ -135,24 +139,36 @@ function logsOf({ deps, id, files, item }: State, attempt: number | undefined): 
   return { replica: deps.replica, members: deps.members, id, attempt, files, item };
 }
 
-async function searchLog(
-  state: State,
-  { text, streams, attempt: given }: SearchRequest,
-  signal: AbortSignal,
-) {
+async function searchLog(state: State, request: SearchRequest, signal: AbortSignal) {
+  const { deps, id, files } = state;
+  const { text, streams } = request;
+  const { attempt, ended } = await startSearch(state, request);
+  const losses = [...ended, ...(await cutsOfItems(logsOf(state, attempt), streams))];
+  async function* findings(): LogFindings {
+    for (const stream of streams) {
+      for await (const batch of await files.searchLog({ id, stream, attempt, text }))
+        yield batch.filter((finding) => finding.kind !== "places");
+    }
+    if (losses.length > 0) yield losses.map((loss) => ({ kind: "loss", ...loss }));
+  }
+  return withSlot(findings(), deps.streamSlots.take(signal));
+}
+
+async function findInLog(state: State, request: FindRequest, signal: AbortSignal) {
+  const { attempt } = await startSearch(state, request);
+  const found = findInStreams(state.files, state.id, { ...request, attempt });
+  return withSlot(found, state.deps.streamSlots.take(signal));
+}
+
+/** Returns the attempt to search, and its losses as `lossesOfEnded` has them. */
+async function startSearch(state: State, { streams, attempt: given }: SearchRequest) {
   const { deps, id, files, item } = state;
   const record = await deps.lookup.record(id);
   // The search must stay with its attempt if another one starts now.
   const attempt = given ?? Math.max(1, item?.view().attempt ?? newestAttemptOf(record));
   // As for a stream of lines, an unreachable node must fail the request before it has a status.
   await files.logSize(id, "stdout", attempt);
-  const logs = logsOf(state, attempt);
-  const losses = [...(await refuseDeleted(logs, streams)), ...(await cutsOfItems(logs, streams))];
-  async function* findings(): LogFindings {
-    for (const stream of streams) yield* await files.searchLog({ id, stream, attempt, text });
-    if (losses.length > 0) yield losses.map((loss) => ({ kind: "loss", ...loss }));
-  }
-  return withSlot(findings(), deps.streamSlots.take(signal));
+  return { attempt, ended: await refuseDeleted(logsOf(state, attempt), streams) };
 }
 
 type Read<Event> = (deps: ReaderDeps, reading: LogReading) => AsyncGenerator<Event>;

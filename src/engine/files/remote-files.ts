@@ -1,14 +1,15 @@
 import { BlanketError } from "../../core/errors.ts";
+import { logPlacesFeature } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import type { LogFindings } from "../../core/log/search.ts";
 import type { BulkAnswer, BulkRequest, LogSearch } from "../../core/peer/bulk.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { Files, ResultNode } from "../../ports/files.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
+import { memberHas } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
-import { decodeFindings } from "./search-log.ts";
+import { decodeFindings, type FileFindings } from "./search-log.ts";
 
 interface RemoteFilesDeps {
   readonly ports: EnginePorts;
@@ -21,7 +22,7 @@ export type ResultFiles = Pick<
   "logSize" | "readLog" | "logHole" | "open" | "pack" | "tarBytes"
 > & {
   /** Absent if the log must be read to search it. */
-  searchLog?(search: LogSearch): Promise<LogFindings>;
+  searchLog?(search: LogSearch): Promise<FileFindings>;
 };
 
 /** The files on another node. Any call may throw NODE_AWAY. */
@@ -41,12 +42,13 @@ export function remoteFiles(deps: RemoteFilesDeps, node: NodeId): ResultFiles {
     return (await callNode(deps, node, request, "results")).found;
   }
 
-  async function searchLog(search: LogSearch): Promise<LogFindings> {
+  async function searchLog(search: LogSearch): Promise<FileFindings> {
     return decodeFindings(readRemote(deps, node, { kind: "search", ...search }));
   }
 
   return {
-    searchLog,
+    // A node without the feature would ignore a part of the search.
+    ...(memberHas(deps.members, node, logPlacesFeature) && { searchLog }),
     logSize: async (id, stream, attempt) => (await readLog(id, stream, attempt)).sizeBytes,
     readLog: async (id, stream, offset, bytesMax, attempt) =>
       (await readLog(id, stream, attempt, { offset, bytesMax })).bytes,

@@ -2,6 +2,7 @@
 
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { findPlaces, type LogPlaces } from "../../core/log/places.ts";
 import {
   type LogFinding,
   type LogFindings,
@@ -9,12 +10,16 @@ import {
   searchLog,
 } from "../../core/log/search.ts";
 import type { LogSearch } from "../../core/peer/bulk.ts";
-import type { Files } from "../../ports/files.ts";
+import { type LogFiles, spanFiles } from "./log-span.ts";
 
-type LogFiles = Pick<Files, "logSize" | "readLog" | "logHole">;
+export type FileFindings = LogFindings<LogFinding | LogPlaces>;
 
-export function searchFile(files: LogFiles, search: LogSearch): LogFindings {
-  return searchLog(partsOf(files, search), search.stream, search.text);
+export function searchFile(files: LogFiles, search: LogSearch): FileFindings {
+  const { stream, text, around, span } = search;
+  const parts = partsOf(span ? spanFiles(files, search, async () => span) : files, search);
+  return around === undefined
+    ? searchLog(parts, stream, text)
+    : findPlaces(parts, stream, text, around);
 }
 
 /** Stops at the size that the log had at first, so that a busy task cannot prolong the search. */
@@ -39,18 +44,18 @@ async function* partsOf(
 }
 
 /** Empty batches are sent too, so that a long search does not look like a dead node. */
-export async function* encodeFindings(findings: LogFindings): AsyncGenerator<Uint8Array> {
+export async function* encodeFindings(findings: FileFindings): AsyncGenerator<Uint8Array> {
   const encoder = new TextEncoder();
   for await (const batch of findings) yield encoder.encode(`${JSON.stringify(batch)}\n`);
 }
 
-export async function* decodeFindings(chunks: AsyncIterable<Uint8Array>): LogFindings {
+export async function* decodeFindings(chunks: AsyncIterable<Uint8Array>): FileFindings {
   const decoder = new TextDecoder();
   let rest = "";
   for await (const chunk of chunks) {
     const lines = decoder.decode(chunk, { stream: true }).split("\n");
     lines[0] = rest + (lines[0] ?? "");
     rest = lines.pop() ?? "";
-    for (const line of lines) yield JSON.parse(line) as readonly LogFinding[];
+    for (const line of lines) yield JSON.parse(line) as readonly (LogFinding | LogPlaces)[];
   }
 }

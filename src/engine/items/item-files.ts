@@ -1,14 +1,14 @@
 // One item of a pack as the files of a task, so that the readers of logs and results need not know.
 
 import type { TaskId } from "../../core/ids.ts";
-import type { LogHole } from "../../core/log/hole.ts";
 import { logName, logStreams, streamOfLog } from "../../core/log/live.ts";
 import { formatLogOrder, type LogOrder, logOrderName } from "../../core/log/order.ts";
 import { readRange } from "../../core/log/rest.ts";
-import { itemHole } from "../../core/older-data/pack-log-hole.ts";
 import type { ItemRun } from "../../core/pack/report.ts";
-import type { ByteRange, ItemPart, LogStream } from "../../core/task/results.ts";
+import type { LogSpan } from "../../core/peer/bulk.ts";
+import type { ItemPart, LogStream } from "../../core/task/results.ts";
 import type { ResultFile, ResultNode } from "../../ports/files.ts";
+import { inItem, inPack, spanFiles } from "../files/log-span.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
 import { searchFile } from "../files/search-log.ts";
 
@@ -24,49 +24,24 @@ export interface ItemPlace {
   knownSize(stream: LogStream): Promise<number>;
 }
 
-/** An item's part of one of the pack's logs. */
-interface Span {
-  readonly range: ByteRange;
-  /** The bytes that the runner dropped. The range has a line of `lineBytes` instead. */
-  readonly cut: readonly [from: number, to: number, lineBytes: number] | undefined;
-}
-
-async function spanOf(place: ItemPlace, stream: LogStream, attempt?: number): Promise<Span> {
+async function spanOf(place: ItemPlace, stream: LogStream, attempt?: number): Promise<LogSpan> {
   const size = await place.knownSize(stream);
   const run = place.run(attempt);
   const [from, to] = run?.[stream] ?? [0, 0];
-  return { range: [from, Math.max(from, Math.min(to, size))], cut: run?.cuts?.[stream] };
-}
-
-/** The offset in the item's log that is nearest to one in the pack's. */
-function inItem({ range: [start, end], cut }: Span, offset: number): number {
-  const own = Math.max(0, Math.min(offset, end) - start);
-  if (cut === undefined) return own;
-  const [from, to, lineBytes] = cut;
-  return own <= from ? own : to + Math.max(0, own - from - lineBytes);
-}
-
-/** The bytes of the pack's log from an offset in the item's, up to its cut or its end. */
-function inPack({ range: [start, end], cut }: Span, offset: number): ByteRange {
-  if (cut === undefined) return [start + offset, end];
-  const [from, to, lineBytes] = cut;
-  if (offset < to) return [start + offset, Math.min(end, start + from)];
-  return [start + from + lineBytes + offset - to, end];
+  const cut = run?.cuts?.[stream];
+  return { range: [from, Math.max(from, Math.min(to, size))], ...(cut && { cut }) };
 }
 
 /** Attempts are those of the item, within the last attempt of its pack. */
 export function itemFiles(place: ItemPlace): Required<ResultFiles> {
   const { id, files } = place;
-  const own: Required<ResultFiles> = {
-    logSize: async (_id, stream, attempt) => inItem(await spanOf(place, stream, attempt), Infinity),
-    async readLog(_id, stream, offset, bytesMax, attempt) {
-      const [from, to] = inPack(await spanOf(place, stream, attempt), offset);
-      if (from >= to) return new Uint8Array();
-      return files.readLog(id, stream, from, Math.min(bytesMax, to - from));
+  const logs = spanFiles(files, { id }, (stream, attempt) => spanOf(place, stream, attempt));
+  return {
+    ...logs,
+    async searchLog({ attempt, ...search }) {
+      const inSpan = { ...search, id, span: await spanOf(place, search.stream, attempt) };
+      return files.searchLog?.(inSpan) ?? searchFile(files, inSpan);
     },
-    logHole: async (_id, stream, attempt) =>
-      holeIn(await spanOf(place, stream, attempt), await files.logHole(id, stream)),
-    searchLog: async (search) => searchFile(own, search),
     open: (_id, path, attempt) => open(place, path, attempt),
     async pack(_id, attempt, part) {
       const item = await partOf(place, attempt);
@@ -77,12 +52,6 @@ export function itemFiles(place: ItemPlace): Required<ResultFiles> {
       return item && files.tarBytes(id, undefined, { ...part, item });
     },
   };
-  return own;
-}
-
-function holeIn(span: Span, ofPack: LogHole | undefined): LogHole | undefined {
-  const own = span.cut && { from: span.cut[0], to: span.cut[1] };
-  return itemHole(own, ofPack, (offset) => inItem(span, offset));
 }
 
 /** Only the last attempt has a directory. */

@@ -54,6 +54,8 @@ function* eventsFor(pending: Pending, event: LogByteEvent | Flush): Generator<Lo
       const text = holeText({ ...hole, ...(isTailOnly && { isTailOnly }) });
       return yield { ...lineEvent(pending, stream, text, position), loss: lossOfCut(event) };
     }
+    case "skip":
+      return;
     case "idle":
     case "end":
       return yield event;

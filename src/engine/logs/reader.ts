@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { overwrittenRanges } from "../../core/log/shown.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { Clock } from "../../ports/clock.ts";
@@ -51,8 +52,25 @@ export async function* readLogBytes(
   reading: LogReading,
 ): AsyncGenerator<LogByteEvent> {
   for await (const event of pollLog(deps, reading, bytePollIntervalMs)) {
-    if (event.kind !== "flush") yield event;
+    if (event.kind === "bytes" && reading.skipOverwritten) yield* withSkips(event);
+    else if (event.kind !== "flush") yield event;
   }
+}
+
+function* withSkips(event: Extract<LogByteEvent, { kind: "bytes" }>): Generator<LogByteEvent> {
+  const { stream, bytes, position } = event;
+  const positionAt = (index: number) => ({
+    ...position,
+    [stream]: position[stream] - bytes.length + index,
+  });
+  let start = 0;
+  for (const [from, to] of overwrittenRanges(bytes)) {
+    if (from > start)
+      yield { ...event, bytes: bytes.subarray(start, from), position: positionAt(from) };
+    yield { kind: "skip", stream, sizeBytes: to - from, position: positionAt(to) };
+    start = to;
+  }
+  yield { ...event, bytes: bytes.subarray(start) };
 }
 
 /** As `readLogBytes`, and also says where an unterminated line is complete. */

@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { LogLoss } from "../../core/log/loss.ts";
 import type { LogOrder } from "../../core/log/order.ts";
+import type { LogPlaces, PositionedPlace } from "../../core/log/places.ts";
 import type { LogFindings } from "../../core/log/search.ts";
 import type { PackItem } from "../../core/pack/item-view.ts";
 import type { ArchiveQuery } from "../../core/task/results.ts";
@@ -50,6 +51,13 @@ export type LogByteEvent =
       readonly isTailOnly?: true;
       readonly position: LogPosition;
     }
+  /** This many bytes were left out, because later ones overwrite them. */
+  | {
+      readonly kind: "skip";
+      readonly stream: LogStream;
+      readonly sizeBytes: number;
+      readonly position: LogPosition;
+    }
   | Extract<LogEvent, { kind: "idle" | "end" }>;
 
 /** Called before a log is returned if only its end is available, because its holders are not. */
@@ -64,12 +72,23 @@ export interface LogRequest {
   readonly tailBytes?: number;
   /** Leave out the bytes from this position on. */
   readonly before?: LogPosition;
+  /** In a byte stream, leave out the earlier states of long progress lines. */
+  readonly skipOverwritten?: boolean;
   readonly follow: boolean;
   readonly attempt?: number;
 }
 
 export interface SearchRequest extends Pick<LogRequest, "streams" | "attempt"> {
   readonly text: string;
+}
+
+export interface FindRequest extends SearchRequest {
+  /** Default: the end of the log. */
+  readonly around?: LogPosition;
+}
+
+export interface FoundPlaces extends LogPlaces<PositionedPlace> {
+  readonly attempt: number;
 }
 
 /** A task's directory as a tar.gz. */
@@ -111,6 +130,12 @@ export interface OutputControl {
   logLosses(idOrPrefix: string, attempt?: number): Promise<readonly LogLoss[]>;
   /** Searches on the node that has the log. @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
   searchLog(idOrPrefix: string, request: SearchRequest, signal: AbortSignal): Promise<LogFindings>;
+  /** As `searchLog`, but for the text that a terminal shows. The last batch has the result. */
+  findInLog(
+    idOrPrefix: string,
+    request: FindRequest,
+    signal: AbortSignal,
+  ): Promise<LogFindings<FoundPlaces>>;
   /** How stdout and stderr interleave, as offsets into the output of `rawLog` from offset 0. */
   logOrder(idOrPrefix: string, attempt?: number): Promise<LogOrder>;
   logTail(

@@ -24,6 +24,11 @@ export const logCases = {
     wrong: ["/task/SUCCESS/log/search?text=a%0Ab", "QUERY_INVALID"],
     boundary: ["/task/WAITING/log/search?text=%20", 200],
   },
+  "GET /task/{id}/log/find": {
+    right: ["/task/SUCCESS/log/find?text=frogs&around=0-0", 200],
+    wrong: ["/task/SUCCESS/log/find?text=frogs&around=end", "QUERY_INVALID"],
+    boundary: ["/task/WAITING/log/find?text=%20", 200],
+  },
   "GET /task/{id}/items": {
     right: ["/task/SUCCESS/items?logs=true", 200],
     wrong: ["/task/SUCCESS/items?logs=some", "QUERY_INVALID"],

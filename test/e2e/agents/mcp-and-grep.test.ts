@@ -61,9 +61,10 @@ test("--grep searches each selected member once", async () => {
   expect(await grep(sweep, "--failed")).toEqual([2]);
   expect(await grep("--token", restricted)).toEqual([77]);
   const headers = { authorization: `Bearer ${restricted}` };
-  expect((await fetch(`${rabbit.url}/task/${odd}/log/search?text=a`, { headers })).status).toBe(
-    404,
-  );
+  for (const route of ["search", "find"]) {
+    const answer = await fetch(`${rabbit.url}/task/${odd}/log/${route}?text=a`, { headers });
+    expect(answer.status).toBe(404);
+  }
 });
 
 test("--grep takes literal text, and only an excerpt of a binary line leaves the node", async () => {

@@ -106,6 +106,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /task/:id/items": { ...secret, on: "pack" },
   "GET /task/:id/steps": { ...owner, on: "workflow" },
   "GET /task/:id/commands": { ...secret, on: "running" },
+  "GET /task/:id/log/find": { ...owner, query: "text=canary" },
   "GET /task/:id/log/bytes": owner,
   "GET /task/:id/log/losses": owner,
   "GET /task/:id/log/order": owner,

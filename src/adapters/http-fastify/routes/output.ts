@@ -1,9 +1,14 @@
 import type { FastifyInstance, FastifyReply } from "fastify";
 
 import { nameOf } from "../../../archive/name-bytes.ts";
-import { type LogChoice, parseLogPosition } from "../../../contract/rest/log-position.ts";
+import {
+  formatLogPosition,
+  type LogChoice,
+  parseLogPosition,
+} from "../../../contract/rest/log-position.ts";
 import { listItems } from "../../../contract/routes/items.ts";
 import {
+  findInLog,
   followLog,
   listResults,
   logLosses,
@@ -23,6 +28,7 @@ import type { LogPiece } from "../../../core/pack/item-view.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { LogStream } from "../../../core/task/results.ts";
 import type {
+  FoundPlaces,
   LogEvent,
   LogPosition,
   LogControl,
@@ -181,25 +187,61 @@ function serveFollow(
 }
 
 function serveSearch(app: FastifyInstance, { control, holds }: RouteDeps<LogControl>): void {
-  serve(app, searchLog, async ({ params, query: { stream = "both", ...query } }, reply) => {
-    if (!isSearchText(query.text)) throw invalid("text", `text is not valid; ${searchTextAdvice}.`);
+  async function send(
+    reply: FastifyReply,
+    text: string,
+    search: (signal: AbortSignal) => Promise<LogFindings<Finding>>,
+  ) {
+    if (!isSearchText(text)) throw invalid("text", `text is not valid; ${searchTextAdvice}.`);
     const hold = holds.hold(reply, "finite");
     try {
-      const request = { ...query, streams: streamsOf(stream) };
-      const findings = await outputFor(control, reply, query).searchLog(
-        params.id,
-        request,
-        hold.signal,
-      );
-      return sendEvents(reply, hold, findingEvents(findings));
+      return sendEvents(reply, hold, findingEvents(await search(hold.signal)));
     } catch (error) {
       hold.release();
       throw error;
     }
+  }
+
+  serve(app, searchLog, ({ params, query: { stream = "both", ...query } }, reply) => {
+    const request = { ...query, streams: streamsOf(stream) };
+    const output = outputFor(control, reply, query);
+    return send(reply, query.text, (signal) => output.searchLog(params.id, request, signal));
+  });
+
+  serve(app, findInLog, ({ params, query: { stream = "both", around, ...query } }, reply) => {
+    const position =
+      around === undefined ? undefined : positionIn("around", around, stream, query.attempt);
+    const place = position && { around: position, attempt: position.attempt ?? 1 };
+    const request = { ...query, ...place, streams: streamsOf(stream) };
+    const output = outputFor(control, reply, query);
+    return send(reply, query.text, async (signal) =>
+      withIds(await output.findInLog(params.id, request, signal), stream),
+    );
   });
 }
 
-async function* findingEvents(findings: LogFindings): AsyncGenerator<string> {
+/** Its kind is the name of the event. */
+interface Finding {
+  readonly kind: string;
+}
+
+async function* withIds(found: LogFindings<FoundPlaces>, choice: LogChoice): LogFindings<Finding> {
+  for await (const batch of found) {
+    yield batch.map(({ kind, total, skipped, places, attempt }) => ({
+      kind,
+      total,
+      skipped,
+      places: places.map(({ stream, from, to, position }) => ({
+        stream,
+        from,
+        to,
+        position: formatLogPosition({ ...position, attempt }, choice),
+      })),
+    }));
+  }
+}
+
+async function* findingEvents(findings: LogFindings<Finding>): AsyncGenerator<string> {
   // With the headers sent, a client cannot mistake a failed search for the loss of this node.
   yield heartbeat;
   for await (const batch of findings) {
@@ -217,6 +259,7 @@ interface RangeQuery {
   readonly tail?: number;
   readonly tailBytes?: number;
   readonly before?: string;
+  readonly skipOverwritten?: boolean;
 }
 
 /** A client that resumes continues where it was, and not at the tail. @throws QUERY_INVALID */
@@ -231,6 +274,7 @@ function rangeOf(query: RangeQuery, choice: LogChoice, isResumed: boolean): Part
     ...(tailBytes === undefined || isResumed ? {} : { tailBytes }),
     ...(before === undefined ? {} : { before }),
     ...(attempt === undefined ? {} : { attempt }),
+    ...(query.skipOverwritten && { skipOverwritten: true }),
   };
 }
 
@@ -240,11 +284,24 @@ function endOf(
 ): LogPosition | undefined {
   if (before === undefined) return undefined;
   if (follow) throw invalid("before", "before cannot be used with follow; remove one of them.");
-  const end = parseLogPosition(before, choice);
-  if (end === undefined)
-    throw invalid("before", `before is not valid for this stream; send ${positionForm(choice)}.`);
-  if (attempt === undefined || attempt === end.attempt) return end;
-  throw invalid("before", `before is in attempt ${end.attempt}, not ${attempt}; remove attempt.`);
+  return positionIn("before", before, choice, attempt);
+}
+
+/** @throws QUERY_INVALID */
+function positionIn(
+  field: string,
+  text: string,
+  choice: LogChoice,
+  attempt: number | undefined,
+): LogPosition {
+  const position = parseLogPosition(text, choice);
+  if (position === undefined)
+    throw invalid(field, `${field} is not valid for this stream; send ${positionForm(choice)}.`);
+  if (attempt === undefined || attempt === position.attempt) return position;
+  throw invalid(
+    field,
+    `${field} is in attempt ${position.attempt}, not ${attempt}; remove attempt.`,
+  );
 }
 
 function invalid(field: string, message: string): BlanketError {

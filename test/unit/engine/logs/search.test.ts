@@ -14,6 +14,13 @@ test("any node searches any attempt, and says what a lost node took with it", as
   expect(await search(retried, "attempt")).toMatchObject([{ stream: "stderr", text: "attempt 2" }]);
   expect(await search(retried, "attempt", 1)).toMatchObject([{ text: "attempt 1" }]);
 
+  const found = await cluster.ask("rabbit", async (control) => {
+    const request = { text: "ATTEMPT", streams: ["stdout", "stderr"], attempt: 1 } as const;
+    const batches = await control.findInLog(retried, request, new AbortController().signal);
+    return (await Array.fromAsync(batches)).flat();
+  });
+  expect(found).toMatchObject([{ attempt: 1, total: 1, places: [{ stream: "stderr", from: 0 }] }]);
+
   const failed = await cluster.run("otter", [1]);
   await cluster.copies("rabbit", failed, 1, "tail");
   cluster.machines.otter.killDaemon();

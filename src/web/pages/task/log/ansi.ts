@@ -1,24 +1,13 @@
 // oxlint-disable no-control-regex -- Escape sequences consist of control characters.
 import Anser from "anser";
 
+import { withoutControls } from "../../../../core/log/shown.ts";
+
 /** Select Graphic Rendition: the sequences that set colours and text styles. */
 const sgr = /\x1b\[[\d;]*m/g;
 const isSgr = /^\x1b\[[\d;]*m$/;
 const reset = /^\x1b\[0*[;m]/;
 
-/** Control sequences, control strings, other escapes (ECMA-48), and single control characters. */
-const controls = new RegExp(
-  [
-    /\x1b\[[0-?]*[ -/]*[@-~]?/.source,
-    /\x1b[\]PX^_][^\x07\x1b]*(?:\x07|\x1b\\)?/.source,
-    /\x1b[ -/]*[0-~]?/.source,
-    /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/.source,
-  ].join("|"),
-  "g",
-);
-
-/** Progress bars use "cursor to column 1" as a carriage return. */
-const toLineStart = /^\x1b\[[01]?G$/;
 const unusual = /[^ -~]/;
 const wide = /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uff00-\uff60\p{Emoji_Presentation}]/u;
 
@@ -40,11 +29,7 @@ export interface Printed {
 /** Returns what remains visible of one line of terminal output. */
 export function print(raw: string, pen: string): Printed {
   if (!unusual.test(raw)) return { text: raw, styled: pen + raw, columns: raw.length, pen };
-  const parts = raw
-    .replaceAll(controls, (found) =>
-      isSgr.test(found) ? found : toLineStart.test(found) ? "\r" : "",
-    )
-    .split("\r");
+  const parts = withoutControls(raw, isSgr).split("\r");
   const last = Math.max(
     0,
     parts.findLastIndex((part) => part.replaceAll(sgr, "") !== ""),
