@@ -81,9 +81,21 @@ test("a long log opens at its end, resumes, and is searched", smoke, async ({ no
   expect(texts.slice(-3)).toEqual(["line 39999.", "line 40000.", "last"]);
 
   await page.getByLabel("Search the log").fill("LINE 7.");
+  const isAt = async (text: string, status: string) => {
+    await page.getByText(status, { exact: true }).waitFor();
+    await page.locator(".log-line[aria-current]", { hasText: text }).waitFor();
+  };
+  await isAt("line 7.", "1 of 1");
+  await line(page, "line 6.").waitFor();
+  await page.getByLabel("Search the log").fill("0.");
+  await isAt("line 40000.", "4,000 of 4,000");
+  await click(page, "Next match");
+  await isAt("line 10.", "1 of 4,000");
+  await click(page, "Previous match");
+  await click(page, "Previous match");
+  await isAt("line 39990.", "3,999 of 4,000");
+  await page.getByLabel("Search the log").fill("toad");
   await page.getByText("No matches").waitFor();
-  await click(page, "Search earlier output");
-  await page.locator(".log-line[aria-current]", { hasText: "line 7." }).waitFor();
 });
 
 test(

@@ -5,9 +5,16 @@
 import { describe, expect, it } from "vitest";
 
 import { BlanketError } from "../../../src/core/errors.ts";
+import { findPlaces, mergePlaces } from "../../../src/core/log/places.ts";
+import { overwrittenRanges, shownPattern } from "../../../src/core/log/shown.ts";
 import { print, spansOf } from "../../../src/web/pages/task/log/ansi.ts";
-import { createLogBuffer, lineCharactersMax } from "../../../src/web/pages/task/log/buffer.ts";
+import {
+  createLogBuffer,
+  lineAt,
+  lineCharactersMax,
+} from "../../../src/web/pages/task/log/buffer.ts";
 import { createLogFeed } from "../../../src/web/pages/task/log/feed.ts";
+import { createSearcher, currentOf } from "../../../src/web/pages/task/log/matches.ts";
 import { eventually } from "../../support/eventually.ts";
 
 describe("a line", () => {
@@ -64,9 +71,28 @@ describe("the buffer", () => {
   });
 });
 
+/** The chunks that a node sends for these bytes. */
+function* chunksOf(bytes, offset) {
+  const chunk = (from, to, skippedBytes = 0) => {
+    const start = { stdout: offset + from, stderr: 0 };
+    return { stream: "stdout", start, bytes: bytes.subarray(from, to), cutBytes: 0, skippedBytes };
+  };
+  let at = 0;
+  for (const [from, to] of overwrittenRanges(bytes)) {
+    yield chunk(at, from);
+    yield chunk(from, from, to - from);
+    at = to;
+  }
+  yield chunk(at, bytes.length);
+}
+
 /** A log whose lines are the numbers from 1. */
-function feedOf(count, { failAfterChunks = Infinity, error = new Error("lost") } = {}) {
-  const log = Buffer.from(Array.from({ length: count }, (_, index) => `${index + 1}\n`).join(""));
+function feedOf(
+  count,
+  { failAfterChunks = Infinity, error = new Error("lost"), prefix = "" } = {},
+) {
+  const lines = Array.from({ length: count }, (_, index) => `${prefix}${index + 1}\n`);
+  const log = Buffer.from(lines.join(""));
   const feed = createLogFeed(
     async function* source({ from, before, tailBytes }) {
       yield { kind: "open", isTailOnly: false };
@@ -75,8 +101,7 @@ function feedOf(count, { failAfterChunks = Infinity, error = new Error("lost") }
       for (let at = from?.stdout ?? Math.max(0, end - tailBytes); at < end; at += 20_001) {
         if ((chunks += 1) > failAfterChunks) throw error;
         const bytes = log.subarray(at, Math.min(end, at + 20_001));
-        const start = { stdout: at, stderr: 0 };
-        yield { kind: "chunk", chunk: { stream: "stdout", start, bytes, cutBytes: 0 } };
+        for (const chunk of chunksOf(bytes, at)) yield { kind: "chunk", chunk };
       }
       yield { kind: "end" };
     },
@@ -94,7 +119,7 @@ function feedOf(count, { failAfterChunks = Infinity, error = new Error("lost") }
     return [numbers[0], numbers.at(-1) + 1];
   };
   const reaches = (stream) => eventually(stream, () => feed.view().stream === stream);
-  return { feed, range, reaches };
+  return { feed, log, range, reaches };
 }
 
 describe("the feed", () => {
@@ -124,6 +149,12 @@ describe("the feed", () => {
     expect(range()[1]).toBe(200_000);
   });
 
+  it("opens with a screenful of lines, however long their progress bars were", async () => {
+    const { feed, range } = feedOf(40, { prefix: `${"=".repeat(99)}\r`.repeat(3_000) });
+    await eventually("it has all lines", () => !feed.view().hasEarlier && feed.view().lines[0]);
+    expect(range()).toEqual([1, 40]);
+  });
+
   it("resumes after a lost connection", async () => {
     const { range, reaches } = feedOf(6_000, { failAfterChunks: 1 });
     await reaches("ended");
@@ -135,5 +166,50 @@ describe("the feed", () => {
     const { feed, reaches } = feedOf(10, { failAfterChunks: 0, error });
     await reaches("failed");
     expect(feed.view().error).toBe(error);
+  });
+});
+
+describe("a search", () => {
+  function searchOf(text, { feed, log }) {
+    async function finder(wanted, around = { stdout: Infinity }) {
+      const parts = [{ kind: "bytes", bytes: log }];
+      const found = await Array.fromAsync(findPlaces(parts, "stdout", wanted, around.stdout));
+      return mergePlaces(found.flat(), around, [], { stdout: log.length, stderr: 0 });
+    }
+    const searcher = createSearcher(finder, text, { show: feed.show, onChange: () => undefined });
+    /** Waits until the match with this number is loaded, and returns its line. */
+    const lineOf = (number) =>
+      eventually(`match ${number}`, () => {
+        const { matches } = searcher.view();
+        const place = currentOf(matches);
+        if (!place || matches.found.skipped + matches.index + 1 !== number) return undefined;
+        return feed.has(place) && lineAt(feed.view().lines, place, shownPattern(text))?.text;
+      });
+    searcher.start();
+    return { searcher, lineOf };
+  }
+
+  it("shows a match anywhere among the lines around it, and pages on from there", async () => {
+    const log = feedOf(200_000);
+    expect(await searchOf("123456", log).lineOf(1)).toBe("123456");
+    await log.reaches("paused");
+    const [first, last] = log.range();
+    expect([first < 123_000, last > 124_000, last < 200_000]).toEqual([true, true, true]);
+    await log.feed.loadEarlier();
+    expect(log.range()[0]).toBeLessThan(first);
+  });
+
+  it("steps past the listed matches and around both ends, and loses no step", async () => {
+    const { searcher, lineOf } = searchOf("#", feedOf(1_000, { prefix: "#" }));
+    expect(await lineOf(1_000)).toBe("#1000");
+    for (let count = 0; count < 250; count += 1) searcher.step("next");
+    expect(await lineOf(250)).toBe("#250");
+    for (let count = 0; count < 500; count += 1) searcher.step("previous");
+    expect(await lineOf(750)).toBe("#750");
+  });
+
+  it("finds the part of a folded line that has the match", async () => {
+    const log = feedOf(3, { prefix: "x".repeat(9_000) });
+    expect(await searchOf("X2", log).lineOf(1)).toMatch(/^x+2$/);
   });
 });

@@ -1,5 +1,6 @@
 import { bytesText } from "../../../../core/bytes.ts";
 import type { LogSizes } from "../../../../core/log/order.ts";
+import type { LogPlace } from "../../../../core/log/places.ts";
 import { firstPassing } from "../../../../core/sorted-list.ts";
 import type { LogStream } from "../../../../core/task/results.ts";
 import { print, type Printed } from "./ansi.ts";
@@ -12,12 +13,16 @@ export interface Chunk {
   readonly bytes: Uint8Array;
   /** If above 0, the chunk stands for this many bytes that the node no longer has. */
   readonly cutBytes: number;
+  /** If set, the chunk stands for this many bytes that later ones overwrite. */
+  readonly skippedBytes?: number;
 }
 
 export interface Line extends Omit<Printed, "pen"> {
   /** Increases through the log, and stays the same when other parts are loaded or dropped. */
   readonly key: number;
   readonly source: LogStream | "cut";
+  /** The offset in its stream after the line. For a part of a folded line it may be too high. */
+  readonly end: number;
 }
 
 /** A contiguous part of a log, of bounded size. */
@@ -26,7 +31,8 @@ export interface LogBuffer {
   lines(): readonly Line[];
   start(): LogSizes | undefined;
   end(): LogSizes | undefined;
-  sizeBytes(): number;
+  /** Whether `lines` has the line at this place. */
+  has(place: LogPlace): boolean;
   /** The share of the capacity that is used. */
   fullness(): number;
   append(chunk: Chunk): void;
@@ -52,8 +58,14 @@ interface Piece extends Chunk {
   readonly weight: number;
 }
 
-export function endOf({ start, stream, bytes, cutBytes }: Chunk): LogSizes {
-  return { ...start, [stream]: start[stream] + bytes.length + cutBytes };
+/** The number of bytes of the log that a chunk stands for. */
+export function sizeOf({ bytes, cutBytes, skippedBytes = 0 }: Omit<Chunk, "start">): number {
+  return bytes.length + cutBytes + skippedBytes;
+}
+
+export function endOf(chunk: Chunk): LogSizes {
+  const { start, stream } = chunk;
+  return { ...start, [stream]: start[stream] + sizeOf(chunk) };
 }
 
 export function createLogBuffer(): LogBuffer {
@@ -76,7 +88,13 @@ export function createLogBuffer(): LogBuffer {
     lines: () => (lines ??= withoutFragment(parser.lines(), pieces[0])),
     start: () => pieces[0]?.start,
     end: () => pieces.slice(-1).map(endOf)[0],
-    sizeBytes: () => pieces.reduce((sum, { bytes }) => sum + bytes.length, 0),
+    has({ stream, from, to }) {
+      const [first] = pieces;
+      const last = pieces.at(-1);
+      if (first === undefined || last === undefined || endOf(last)[stream] < to) return false;
+      const mayBeFragment = first.stream === stream && from > 0;
+      return mayBeFragment ? first.start[stream] < from : first.start[stream] <= from;
+    },
     fullness: () => weight,
     append(chunk) {
       for (const part of split(chunk)) {
@@ -144,7 +162,7 @@ function createParser() {
     const stream = streams[source];
     const { text, styled, columns, pen } = print(fold(source, raw), stream.pen);
     stream.pen = pen;
-    complete.push({ key: nextKey++, source, text, styled, columns });
+    complete.push({ key: nextKey++, source, end: stream.end, text, styled, columns });
   }
 
   /** Adds the start of an over-long line as lines of their own, and returns the rest. */
@@ -162,19 +180,27 @@ function createParser() {
   }
 
   return {
-    read({ serial, stream: source, bytes, cutBytes }: Piece): void {
+    read(piece: Piece): void {
+      const { serial, stream: source, start, bytes, cutBytes } = piece;
       const stream = streams[source];
       nextKey = serial * keysPerPiece;
       if (cutBytes > 0) {
         if (stream.rest !== "") add(source, stream.rest);
         streams[source] = newStream();
         const text = `${bytesText(cutBytes)} of ${source} are missing here`;
-        complete.push({ key: nextKey++, source: "cut", text, styled: text, columns: text.length });
+        const printed = { text, styled: text, columns: text.length };
+        complete.push({ key: nextKey++, source: "cut", end: endOf(piece)[source], ...printed });
         return;
       }
       const raws = (stream.rest + stream.decoder.decode(bytes, { stream: true })).split("\n");
       const rest = raws.pop() ?? "";
-      for (const raw of raws) add(source, raw);
+      let read = 0;
+      for (const raw of raws) {
+        read = bytes.indexOf(0x0a, read) + 1;
+        stream.end = start[source] + read;
+        add(source, raw);
+      }
+      stream.end = start[source] + sizeOf(piece);
       stream.rest = fold(source, rest);
     },
     dropBefore(key: number): void {
@@ -184,7 +210,7 @@ function createParser() {
       const unfinished = (["stdout", "stderr"] as const)
         .map((source, index) => {
           const { text, styled, columns } = print(streams[source].rest, streams[source].pen);
-          return { key: nextKey + index, source, text, styled, columns };
+          return { key: nextKey + index, source, end: streams[source].end, text, styled, columns };
         })
         .filter(({ text }) => text !== "");
       return complete.concat(unfinished);
@@ -193,7 +219,7 @@ function createParser() {
 }
 
 function newStream() {
-  return { decoder: new TextDecoder(), rest: "", pen: "" };
+  return { decoder: new TextDecoder(), rest: "", pen: "", end: 0 };
 }
 
 /** Avoids breaking an escape sequence or a surrogate pair. */
@@ -201,6 +227,16 @@ function breakAt(raw: string): number {
   const escapeAt = raw.lastIndexOf("\x1b", lineCharactersMax);
   if (escapeAt > lineCharactersMax - sequenceCharactersMax) return escapeAt;
   return lineCharactersMax - ((raw.codePointAt(lineCharactersMax - 1) ?? 0) > 0xffff ? 1 : 0);
+}
+
+/** The line that shows a match. `lines` must reach back to the start of `place`. */
+export function lineAt(lines: readonly Line[], place: LogPlace, pattern: RegExp): Line | undefined {
+  const own = lines.filter(({ source, end }) => source === place.stream && end > place.from);
+  const lastEnd = own.find(({ end }) => end >= place.to)?.end;
+  if (lastEnd === undefined) return undefined;
+  // A folded line has the match in one of its parts, or else across two.
+  const parts = own.filter(({ end }) => end <= lastEnd);
+  return parts.find(({ text }) => text.search(pattern) >= 0) ?? parts[0];
 }
 
 /** The index of the first line with this key or a later one. */

@@ -25,8 +25,8 @@ interface LogLinesProps {
   readonly isFollowing: boolean;
   readonly isWrapped: boolean;
   readonly pattern: RegExp | undefined;
-  /** The line to highlight. Each new object scrolls to it. */
-  readonly target: { readonly key: number } | undefined;
+  /** The line to highlight. Each new `visit` scrolls to it. */
+  readonly target: { readonly key: number; readonly visit: object } | undefined;
   /** Must render this component again. */
   readonly onScroll: (scroll: Scroll) => void;
 }
@@ -82,12 +82,12 @@ function useScrolling(box: RefObject<HTMLElement | null>, props: LogLinesProps) 
   const topOf = (index: number): number => tops[Math.min(index, lines.length)] ?? 0;
   const indexAt = (px: number): number =>
     firstPassing(0, lines.length, (each) => topOf(each + 1) > px);
-  const place = useRef({ key: -Infinity, offsetPx: 0, scrollPx: 0, target, generation }).current;
+  const place = useRef({ key: -Infinity, offsetPx: 0, scrollPx: 0, visit: {}, generation }).current;
 
   if (generation !== place.generation) Object.assign(place, { key: -Infinity, offsetPx: 0 });
-  const isNewTarget = target !== undefined && target !== place.target;
+  const isNewTarget = target !== undefined && target.visit !== place.visit;
   if (isNewTarget) Object.assign(place, { key: target.key, offsetPx: -size.heightPx / 2 });
-  Object.assign(place, { target, generation });
+  Object.assign(place, { visit: target?.visit ?? place.visit, generation });
 
   // The user may have scrolled without its event having arrived yet.
   const movedPx = box.current === null || isNewTarget ? 0 : box.current.scrollTop - place.scrollPx;

@@ -15,7 +15,7 @@ import { download, DownloadButton, save, stemOf } from "../download.tsx";
 import { createLogFeed, type LogFeed, type LogView } from "./feed.ts";
 import { LogLines, type Scroll } from "./log-lines.tsx";
 import { useLogLosses } from "./losses.ts";
-import { SearchBox, SearchScope, useSearch } from "./search.tsx";
+import { SearchBox, useSearch } from "./search.tsx";
 import { type LogChoice, logSource, wholeLog } from "./source.ts";
 
 import "./log.css";
@@ -37,10 +37,9 @@ function Log({ task }: { readonly task: TaskView }) {
   const choice = { id: task.id, item: useItem(), attempt, stream } as const;
   const [feed, redraw] = useFeed(choice);
   const view = feed.view();
-  const search = useSearch(feed, view);
   const losses = useLogLosses(task, attempt);
   const isLive = !isFinal(task.state) && attempt === task.attempt;
-  const isPartial = view.hasEarlier || view.stream === "paused";
+  const search = useSearch(choice, feed, isLive);
   return (
     <section class="card flush grow log" aria-label="Log">
       <div class="task-toolbar">
@@ -68,11 +67,12 @@ function Log({ task }: { readonly task: TaskView }) {
           {text}
         </p>
       ))}
-      {search.text !== "" && isPartial ? (
-        <SearchScope search={search} view={view} />
-      ) : (
-        view.hasEarlier && <Earlier feed={feed} view={view} />
+      {search.error !== undefined && (
+        <p class="log-bar" data-tone="warning" role="alert">
+          {messageOf(search.error)}
+        </p>
       )}
+      {view.hasEarlier && <Earlier feed={feed} view={view} />}
       {view.lines.length === 0 ? (
         <NoLines view={view} isLive={isLive} />
       ) : (
