@@ -30,8 +30,8 @@ interface Setting {
 
 const tasksPerSecond = 200;
 const firstRow = '[data-line="0"]';
-/** 500,000 lines of 100 bytes. */
-const logType = `command = "seq -f %099.0f 500000; echo end-of-log | tr a-z A-Z"\n`;
+/** 500,000 lines of 100 bytes, each with a word of its own. */
+const logType = `command = "seq -f '${"0".repeat(86)} frog-%06.0f.' 500000; echo end-of-log | tr a-z A-Z"\n`;
 
 /** The web UI in headless Chromium, which shares the machine with the node. */
 export const web: Figure = {
@@ -47,7 +47,7 @@ export const web: Figure = {
       try {
         return await withBrowser(async (browser) => {
           const rows: Row[] = [];
-          for (const part of [scriptSize, listOpens, scrolling, changeShows, logOpens, underLoad]) {
+          for (const part of [scriptSize, listOpens, scrolling, changeShows, longLog, underLoad]) {
             say(part.name);
             rows.push(...(await part({ browser, node, quick })));
           }
@@ -200,16 +200,31 @@ function changeShows(setting: Setting): Promise<readonly Row[]> {
   });
 }
 
-async function logOpens({ browser, node, quick }: Setting): Promise<readonly Row[]> {
+async function longLog({ browser, node, quick }: Setting): Promise<readonly Row[]> {
   const { id } = await submit(node, { type: "long_log" }, "?wait=5m");
   const end = { url: `${node.url}/ui/tasks/${id}`, selector: "main", text: "END-OF-LOG" };
   const times = await repeated(quick ? 2 : 7, () => withPage(browser, end, (_, ms) => ms));
+  const lines = quick ? [1, 250_000] : [1, 80_000, 170_000, 250_000, 330_000, 420_000, 499_999];
+  const searches = await repeated(lines.length, (round) =>
+    withPage(browser, end, (page) => {
+      const text = `frog-${String(lines[round]).padStart(6, "0")}.`;
+      return timeToShow(page, { selector: ".log-line[aria-current] mark", text }, () =>
+        page.getByLabel("Search the log").fill(text),
+      );
+    }),
+  );
   return [
     {
       what: "50 MB log shows its end, empty cache, p50",
       value: median(times),
       unit: "ms",
       budget: { atMost: 1_000 },
+    },
+    {
+      what: "a word in a 50 MB log is found and shown, slowest",
+      value: Math.max(...searches),
+      unit: "ms",
+      budget: { atMost: 3_000 },
     },
   ];
 }
