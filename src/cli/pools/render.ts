@@ -1,7 +1,8 @@
 import type { PoolTableView, PoolTaskView, PoolView } from "../../core/pool/view.ts";
-import { countText } from "../../present/count.ts";
+import { counted, countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { releaseCommand } from "../../present/health/cluster.ts";
+import { allWaiting, grantsNothing } from "../../present/pool.ts";
 import { shortId } from "../present/short-id.ts";
 import { type ListScreen, renderRows, renderTable, type Screen } from "../present/table.ts";
 
@@ -16,14 +17,32 @@ export function renderPools(pools: readonly PoolView[], screen: ListScreen): str
     pool.rate ?? "-",
     harmless(pool.per ?? "-"),
     countText(pool.holders.length),
-    countText(pool.waiting),
+    countText(allWaiting(pool)),
     ...ifWide(pool.types.join(",") || "-"),
-    pool.held === null
-      ? holdersText(pool.holders)
-      : { text: `[held: ${pool.held}] ${holdersText(pool.holders)}`, colour: "red" as const },
+    holdersCell(pool),
   ]);
   const headings = ["NAME", "LIMIT", "RATE", "PER", "IN USE", "WAITING", ...ifWide("TYPES")];
   return renderTable([...headings, "HOLDERS"], rows, screen);
+}
+
+function holdersCell(pool: PoolView) {
+  const holders = holdersText(pool.holders);
+  const notes = obstaclesOf(pool).map(([label, text]) => `[${label}: ${text}]`);
+  return notes.length === 0
+    ? holders
+    : { text: [...notes, holders].join(" "), colour: "red" as const };
+}
+
+/** What keeps the pool's tasks from starting, besides its limit and its rate. */
+function obstaclesOf(pool: PoolView): readonly (readonly [label: string, text: string])[] {
+  const { name, held, pausedTypes = [] } = pool;
+  const obstacles: (readonly [string, string])[] = [];
+  if (held !== null) obstacles.push(["held", held]);
+  if (grantsNothing(pool))
+    obstacles.push(["closed", `no task starts until \`blanket pool set ${name} N\``]);
+  for (const { type, waiting } of pausedTypes)
+    obstacles.push(["paused", `${counted(waiting, "task")} of the type ${type}`]);
+  return obstacles;
 }
 
 function limitText({ limit, overridden }: PoolView): string {
@@ -45,14 +64,14 @@ export function renderPool(pool: PoolView, screen: Screen): string {
     ["rate", pool.rate ?? "-"],
     ["per", harmless(pool.per ?? "-")],
     ["types", pool.types.join(", ") || "-"],
-    ...(pool.held === null ? [] : [["held", pool.held]]),
+    ...obstaclesOf(pool),
   ];
   const first = pool.waiting > pool.waiters.length ? `, the first ${pool.waiters.length}` : "";
   return [
     renderRows(rows, screen),
     renderDifferences(pool.tables, screen),
     `\nHolders (${pool.holders.length}):\n${renderTasks(pool.holders, screen)}`,
-    `\nWaiting (${countText(pool.waiting)}${first}):\n${renderTasks(pool.waiters, screen)}`,
+    `\nWaiting (${countText(allWaiting(pool))}${first}):\n${renderTasks(pool.waiters, screen)}`,
   ].join("");
 }
 

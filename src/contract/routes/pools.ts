@@ -48,6 +48,15 @@ const Pool = Type.Object(
     waiters: Type.Array(PoolTask, {
       description: `The first ${limits.poolWaitersShown} of them, by priority and age.`,
     }),
+    pausedTypes: Type.Optional(
+      Type.Array(
+        Type.Object({ type: Type.String({ examples: ["backup"] }), waiting: Type.Integer() }),
+        {
+          description:
+            "The paused types that have tasks waiting in the pool. `waiting` does not count those.",
+        },
+      ),
+    ),
     held: maybe(Type.String(), "Why the pool cannot grant or return permits now."),
   },
   { title: "Pool" },

@@ -28,7 +28,7 @@ export interface PoolTableView {
 /** A pool as the REST API returns it. */
 export interface PoolView {
   readonly name: string;
-  /** The limit in force. Null if there is only a rate. */
+  /** The limit in force. Null if there is only a rate, or if the pool grants nothing. */
   readonly limit: number | null;
   /** The limit in the types, which `limit` returns to after a reset. */
   readonly declaredLimit: number | null;
@@ -43,6 +43,8 @@ export interface PoolView {
   /** The number of tasks that lack only a permit, and the first of them. */
   readonly waiting: number;
   readonly waiters: readonly PoolTaskView[];
+  /** The paused types that have tasks waiting in the pool. `waiting` does not count those. */
+  readonly pausedTypes?: readonly { readonly type: string; readonly waiting: number }[];
   /** Why no permit can be granted or returned now; null if the pool has a quorum. */
   readonly held: string | null;
 }

@@ -9,7 +9,7 @@ import type { PoolControl } from "../../ports/control/pools.ts";
 import { assertLoaded, type Session } from "../base/session.ts";
 import { storeRecords } from "../membership/record-rpc.ts";
 import type { NamedRecords } from "../named/named-records.ts";
-import { poolNames, type PoolViewDeps, showPool } from "../pools/views.ts";
+import { poolNames, type PoolViewDeps, showPools } from "../pools/views.ts";
 import { createTypeApi } from "./task-types.ts";
 
 interface PoolApiDeps extends PoolViewDeps {
@@ -24,7 +24,7 @@ export function createPoolApi(deps: PoolApiDeps): PoolControl {
     pools() {
       assertLoaded(deps);
       const all = types();
-      return poolNames(deps, all).map((name) => showPool(deps, name, all));
+      return showPools(deps, poolNames(deps, all), all);
     },
     pool: (name) => findPool(deps, name),
     async setPoolLimit(name, limit) {
@@ -33,12 +33,12 @@ export function createPoolApi(deps: PoolApiDeps): PoolControl {
       }
       const created = !poolNames(deps, types()).includes(name);
       await namedRecords.update("pool", name, (pool) => ({ ...(pool ?? emptyPool), limit }));
-      return { pool: showPool(deps, name, types()), created };
+      return { pool: showOne(deps, name), created };
     },
     async resetPoolLimit(name) {
       findPool(deps, name);
       await namedRecords.update("pool", name, (pool) => pool && withoutLimit(pool));
-      return showPool(deps, name, types());
+      return showOne(deps, name);
     },
     pausedTypes: () => named.all("pause").map(({ name }) => name),
     setTypePaused: (name, paused, by) => setTypePaused(deps, name, paused, by),
@@ -49,11 +49,15 @@ function withoutLimit({ limit: _limit, ...pool }: Pool): Pool {
   return pool;
 }
 
+function showOne(deps: PoolApiDeps, name: string): PoolView {
+  const [pool] = showPools(deps, [name], validTypes(deps.ports.types.all()));
+  return pool as PoolView;
+}
+
 function findPool(deps: PoolApiDeps, name: string): PoolView {
   assertLoaded(deps);
-  const types = validTypes(deps.ports.types.all());
-  const names = poolNames(deps, types);
-  if (names.includes(name)) return showPool(deps, name, types);
+  const names = poolNames(deps, validTypes(deps.ports.types.all()));
+  if (names.includes(name)) return showOne(deps, name);
   throw unknownPool(name, names);
 }
 

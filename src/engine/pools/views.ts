@@ -10,7 +10,7 @@ import {
 } from "../../core/pool/membership.ts";
 import { emptyPool } from "../../core/pool/pool.ts";
 import type { PoolTableView, PoolTaskView, PoolView } from "../../core/pool/view.ts";
-import type { TaskRecord } from "../../core/record/record.ts";
+import { hasBegun, type TaskRecord } from "../../core/record/record.ts";
 import { formatRate, type PoolRule } from "../../core/spec/pool-rule.ts";
 import { maskVariables, runVariables } from "../../core/task-type/run-variables.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
@@ -62,6 +62,32 @@ export function showPool(deps: PoolViewDeps, name: string, types: readonly TaskT
     waiters: first.map((id) => showTask(deps, id)),
     held: whyPoolHeld(deps, name)?.text ?? null,
   };
+}
+
+/** Like `showPool`, with the tasks of paused types. No queue has those, so this is slower. */
+export function showPools(
+  deps: PoolViewDeps,
+  names: readonly string[],
+  types: readonly TaskType[],
+): readonly PoolView[] {
+  const byPool = Map.groupBy(waitingForType(deps), ({ pool }) => pool);
+  return names.map((name) => {
+    const byType = Map.groupBy(byPool.get(name) ?? [], ({ type }) => type);
+    const pausedTypes = Array.from(byType, ([type, tasks]) => ({ type, waiting: tasks.length }));
+    return { ...showPool(deps, name, types), ...(byType.size > 0 && { pausedTypes }) };
+  });
+}
+
+function* waitingForType({ named, replica, startGate }: PoolViewDeps) {
+  const paused = new Set(named.all("pause").map(({ name }) => name));
+  if (paused.size === 0) return;
+  for (const { published: record } of replica.liveTasks()) {
+    if (record === undefined || !paused.has(record.decided.spec.type)) continue;
+    const { spec } = record.decided;
+    const pool = permitRule(spec)?.pool;
+    if (pool === undefined || hasBegun(record.decided)) continue;
+    if (startGate.blocker(record)?.kind === "type-paused") yield { pool, type: spec.type };
+  }
 }
 
 /** The gangs that may not ask for permits: the pool is too small, or it is not their turn. */

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 
 import { limits } from "../../../core/limits.ts";
+import { grantsNothing, isDefinedByType } from "../../../present/pool.ts";
 import { api } from "../../api/request.ts";
 import { can } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
@@ -12,6 +13,7 @@ export function PoolActions({ pool }: PoolProps) {
   // The field starts from the limit at that moment, so that a refresh does not replace the input.
   const [opened, setOpened] = useState<PoolProps["pool"]>();
   const { name, overridden, per } = pool;
+  const verb = grantsNothing(pool) ? "Set" : "Change";
   if (!can("admin")) return null;
 
   async function set(fields: FormData): Promise<string> {
@@ -27,14 +29,17 @@ export function PoolActions({ pool }: PoolProps) {
 
   return (
     <>
-      {overridden && <Action label="Reset the limit" icon="retry" scope="admin" run={reset} />}
+      {/* Without a type to return to, a reset would leave the tasks waiting for ever. */}
+      {overridden && isDefinedByType(pool) && (
+        <Action label="Reset the limit" icon="retry" scope="admin" run={reset} />
+      )}
       <button type="button" class="button" onClick={() => setOpened(pool)}>
         <Icon name="edit" />
-        Change the limit
+        {verb} the limit
       </button>
       {opened && (
         <FormDialog
-          title={`Change the limit of ${name}`}
+          title={`${verb} the limit of ${name}`}
           verb="Save"
           run={set}
           onClose={() => setOpened(undefined)}
@@ -49,7 +54,10 @@ export function PoolActions({ pool }: PoolProps) {
               defaultValue={String(opened.limit ?? "")}
               required
             />
-            <small>It replaces the limit in the task types. Running tasks continue.</small>
+            <small>
+              {isDefinedByType(pool) && "It replaces the limit in the task types. "}Running tasks
+              continue.
+            </small>
           </label>
         </FormDialog>
       )}

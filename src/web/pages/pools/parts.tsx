@@ -1,6 +1,7 @@
 import { shortIdDigits } from "../../../core/ids.ts";
 import type { PoolTaskView, PoolView } from "../../../core/pool/view.ts";
 import { counted } from "../../../present/count.ts";
+import { grantsNothing } from "../../../present/pool.ts";
 import { link } from "../../api/urls.ts";
 import { Badge, Meter, StateBadge } from "../../ui/badge.tsx";
 
@@ -9,23 +10,39 @@ export interface PoolProps {
 }
 
 /** `At most 2 tasks at once and a rate of 10/m, for each CUSTOMER`. */
-export function ruleText({ limit, declaredLimit, overridden, rate, per }: PoolView): string {
+export function ruleText(pool: PoolView): string {
+  if (grantsNothing(pool)) return "No task starts until it has a limit";
+  const { limit, declaredLimit, overridden, rate, per } = pool;
   const declared = overridden && declaredLimit !== null ? ` (its types say ${declaredLimit})` : "";
   const rules = [
     limit !== null && `at most ${counted(limit, "task")} at once${declared}`,
     rate && `a rate of ${rate}`,
   ];
-  const text = rules.filter(Boolean).join(" and ") || "no limit";
+  const text = rules.filter(Boolean).join(" and ");
   return text.replace(/^./, (first) => first.toUpperCase()) + (per ? `, for each ${per}` : "");
 }
 
 /** Shows nothing for a pool that works. */
 export function PoolBadge({ pool }: PoolProps) {
-  return pool.held === null ? null : (
-    <Badge tone="warning" icon="alert">
-      Held
-    </Badge>
-  );
+  if (pool.held !== null)
+    return (
+      <Badge tone="warning" icon="alert">
+        Held
+      </Badge>
+    );
+  if (grantsNothing(pool))
+    return (
+      <Badge tone="danger" icon="alert">
+        Closed
+      </Badge>
+    );
+  if (pool.pausedTypes)
+    return (
+      <Badge tone="warning" icon="pause">
+        Type paused
+      </Badge>
+    );
+  return null;
 }
 
 /** With `per`, the limit is not one on the total. */

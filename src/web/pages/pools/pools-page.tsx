@@ -1,8 +1,11 @@
 import { useRoute } from "preact-iso";
 
 import type { PoolView } from "../../../core/pool/view.ts";
-import { link } from "../../api/urls.ts";
+import { counted } from "../../../present/count.ts";
+import { allWaiting, grantsNothing } from "../../../present/pool.ts";
+import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
+import { NodeText } from "../../ui/node-text.tsx";
 import { Card, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { PoolActions } from "./limit.tsx";
@@ -72,7 +75,7 @@ function PoolTable({ pools }: { readonly pools: readonly PoolView[] }) {
             <td>
               <UseOfPool pool={pool} />
             </td>
-            <td class="number">{pool.waiting.toLocaleString("en")}</td>
+            <td class="number">{allWaiting(pool).toLocaleString("en")}</td>
           </tr>
         ))}
       </tbody>
@@ -97,13 +100,19 @@ function PoolDetails({ name }: { readonly name: string }) {
 }
 
 function Content({ pool }: { readonly pool: PoolView }) {
-  const { held, types, per, holders, waiters, waiting } = pool;
+  const { held, types, per, holders, waiters, waiting, pausedTypes = [] } = pool;
   const shown = waiters.length < waiting ? `The first ${waiters.length} of ` : "";
   return (
     <>
       {held !== null && (
         <p class="notice" data-tone="warning">
-          No task of this pool can start: {held}
+          No task of this pool can start: <NodeText text={held} />
+        </p>
+      )}
+      {grantsNothing(pool) && (
+        <p class="notice" data-tone="danger">
+          This pool grants no permits, because no task type defines it and it has no limit. Its
+          tasks wait until an admin sets a limit, or until you edit them to leave the pool.
         </p>
       )}
       {types.length > 0 && <TypeLinks types={types} />}
@@ -112,10 +121,20 @@ function Content({ pool }: { readonly pool: PoolView }) {
       </Card>
       <Card
         title="Waiting"
-        actions={<span class="muted">{shown + waiting.toLocaleString("en")}</span>}
+        actions={<span class="muted">{shown + allWaiting(pool).toLocaleString("en")}</span>}
         isFlush
       >
-        <PoolTasks tasks={waiters} per={per} none="No task is waiting for a permit." />
+        {(waiters.length > 0 || pausedTypes.length === 0) && (
+          <PoolTasks tasks={waiters} per={per} none="No task is waiting for a permit." />
+        )}
+        {pausedTypes.map(({ type, waiting: count }) => (
+          <p key={type} class="pools-none">
+            <a href={withQuery(link("tasks"), { types: type, states: "WAITING", members: true })}>
+              {counted(count, "task")}
+            </a>{" "}
+            cannot start until the type <a href={link("types", type)}>{type}</a> is resumed.
+          </p>
+        ))}
       </Card>
     </>
   );

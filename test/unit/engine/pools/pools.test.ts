@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 
+import { renderPools } from "../../../../src/cli/pools/render.ts";
+import { allWaiting, grantsNothing, isDefinedByType } from "../../../../src/present/pool.ts";
 import { mostAtOnce, range, startGroupCluster, trio } from "../../../support/group-cluster.ts";
 
 type Cluster = Awaited<ReturnType<typeof startGroupCluster>>;
@@ -121,6 +123,26 @@ test("pool set applies to waiting tasks and to unused permits, until it is reset
   ]);
   const reset = await cluster.at((control) => control.resetPoolLimit("db"));
   expect(reset).toMatchObject({ limit: 20, overridden: false });
+});
+
+test("a pool counts the tasks of a paused type, and says if it grants nothing", async () => {
+  const cluster = await withType("limit = 1", ["rabbit"]);
+  await cluster.at((control) => control.setTypePaused("db", true, "test"));
+  await jobs(cluster, "paused", 5);
+  const paused = await poolOf(cluster);
+  expect(paused).toMatchObject({ waiting: 0, pausedTypes: [{ type: "db", waiting: 5 }] });
+  expect([allWaiting(paused), grantsNothing(paused)]).toEqual([5, false]);
+
+  await cluster.apply("free", 'command = "true"');
+  await cluster.at((control) => control.setPoolLimit("adhoc", 1));
+  cluster.script["long"] = { runMs: 60_000 };
+  await jobs(cluster, "long", 3, { type: "free", pool: "adhoc" });
+  await cluster.until("one starts", async () => cluster.runs.length === 1);
+  expect(isDefinedByType(await poolOf(cluster, "adhoc"))).toBe(false);
+  const closed = await cluster.at((control) => control.resetPoolLimit("adhoc"));
+  expect([allWaiting(closed), grantsNothing(closed)]).toEqual([2, true]);
+  const list = renderPools([paused, closed], { colour: false, now: 0 });
+  expect(list).toMatch(/db .* 5 +\[paused: .*\nadhoc .* 2 +\[closed: .*pool set adhoc/);
 });
 
 test("of two types in one pool, the smaller limit holds while its task runs", async () => {
