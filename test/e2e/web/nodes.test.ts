@@ -45,6 +45,8 @@ test("a node gets a worker and is drained", { tags: ["smoke"] }, async ({ open, 
   await page.getByText("CPUs reserved").waitFor();
   await page.getByText(/^memory.*enforced/).waitFor();
 
+  await click("Cordon");
+  await page.getByText("Cordoned: 1 task still running").waitFor();
   await click("Drain");
   await dialog.getByRole("button", { name: "Drain" }).click();
   await page.getByText("Draining: 1 task still running").waitFor();

@@ -1,10 +1,16 @@
 import { currentState, type GpuOtherView, type GpuView } from "../../../core/gpu/view.ts";
 import { shortIdDigits } from "../../../core/ids.ts";
+import type { NodeView } from "../../../core/membership/node-view.ts";
+import { counted } from "../../../present/count.ts";
+import { taskName } from "../../../present/task-name.ts";
 import { gpuMemoryText, idleText } from "../../../present/usage.ts";
 import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Badge, type Tone } from "../../ui/badge.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import { Card } from "../../ui/page.tsx";
+import { gpuCountOf, sharedText, silentGpuNodes } from "./gpu-rows.ts";
+import { isPresent } from "./health.tsx";
 
 const states: Readonly<Record<GpuView["state"] | "unknown", readonly [Tone, string]>> = {
   unknown: ["neutral", "Checking…"],
@@ -15,26 +21,24 @@ const states: Readonly<Record<GpuView["state"] | "unknown", readonly [Tone, stri
   broken: ["danger", "Broken"],
 };
 
-/** The cards of all nodes, or of one. A cluster without GPUs shows nothing. */
-export function Gpus({ only }: { readonly only?: string }) {
+/** The cards of these nodes. Without GPUs, it shows nothing. */
+export function Gpus({ nodes }: { readonly nodes: readonly NodeView[] }) {
   const { data } = useQuery("GET /gpus", {});
   if (data === undefined) return null;
-  const isShown = (node: string) => only === undefined || node === only;
+  const isShown = (node: string) => nodes.some(({ name }) => name === node);
   const gpus = data.gpus.filter(({ node }) => isShown(node));
-  const problems = [
-    ...data.nodes.flatMap(({ name, problem }) =>
-      problem && isShown(name) ? `${name}: ${problem}` : [],
-    ),
-    ...data.missingNodes.filter(isShown).map((name) => `${name} did not report its GPUs.`),
-  ];
+  const silent = silentGpuNodes(nodes, data);
+  const problems = data.nodes.flatMap(({ name, problem }) =>
+    problem && isShown(name) ? `${name}: ${problem}` : [],
+  );
   return (
     <>
       {problems.map((problem) => (
         <p key={problem} class="notice" data-tone="warning">
-          {problem}
+          <NodeText text={problem} />
         </p>
       ))}
-      {gpus.length > 0 && (
+      {gpus.length + silent.length > 0 && (
         <Card title="GPUs" isFlush>
           <table class="table nodes-gpus" aria-label="GPUs">
             <thead>
@@ -50,11 +54,44 @@ export function Gpus({ only }: { readonly only?: string }) {
               {gpus.map((gpu) => (
                 <GpuRow key={`${gpu.node} ${gpu.id}`} gpu={gpu} />
               ))}
+              {silent.map((node) => (
+                <SilentRow key={node.id} node={node} />
+              ))}
             </tbody>
           </table>
         </Card>
       )}
     </>
+  );
+}
+
+/** Only a node knows its cards, but the others remember how many it has. */
+function SilentRow({ node }: { readonly node: NodeView }) {
+  const count = gpuCountOf(node);
+  return (
+    <tr>
+      <td>
+        {node.name} <span class="muted">{count > 0 && counted(count, "card")}</span>
+      </td>
+      <td>
+        <Badge tone="neutral">{isPresent(node) ? "Unknown" : "Offline"}</Badge>
+      </td>
+      <td colSpan={3} class="muted">
+        {isPresent(node)
+          ? `${node.name} did not report its GPUs.`
+          : `Unavailable until ${node.name} returns.`}
+      </td>
+    </tr>
+  );
+}
+
+function KeptFor({ id }: { readonly id: string }) {
+  const { data: task } = useQuery("GET /task/:id", { id }, { everyMs: Infinity });
+  const name = task ? taskName(task) : id.slice(0, shortIdDigits);
+  return (
+    <div>
+      Kept for <a href={link("tasks", id)}>{name}</a>
+    </div>
   );
 }
 
@@ -67,13 +104,11 @@ function GpuRow({ gpu }: { readonly gpu: GpuView }) {
         {node} · {id} <span class="muted">{model}</span>
       </td>
       <td>
-        {!(keptFor && gpu.state === "free") && <Badge tone={tone}>{state}</Badge>}{" "}
-        {keptFor && (
-          <a href={link("tasks", keptFor)}>
-            <Badge tone="neutral">Kept for {keptFor.slice(0, shortIdDigits)}</Badge>
-          </a>
-        )}
-        {currentState(gpu) === "busy" && <span class="muted">over gpu_busy_memory</span>}
+        {!(keptFor && gpu.state === "free") && (
+          <Badge tone={tone}>{sharedText(gpu) ?? state}</Badge>
+        )}{" "}
+        {keptFor && <Badge tone="neutral">Kept</Badge>}
+        {currentState(gpu) === "busy" && <span class="muted">memory in use outside Blanket</span>}
         {idleMs !== null && <Badge tone="warning">{idleText(idleMs)}</Badge>}
       </td>
       <td class="number">{load === null ? "–" : `${load}%`}</td>
@@ -88,11 +123,13 @@ function GpuRow({ gpu }: { readonly gpu: GpuView }) {
             <span class="muted">
               {" "}
               {task.owner}
+              {task.share > 0 && task.share < 1 && `, ${task.share} GPU`}
               {task.preemptible && ", preemptible"}
             </span>
             {task.share === 0 && <span class="muted"> without a reservation</span>}
           </div>
         ))}
+        {keptFor && <KeptFor key={keptFor} id={keptFor} />}
         {others.map((other) => (
           <div key={other.pid}>{otherText(other)}</div>
         ))}

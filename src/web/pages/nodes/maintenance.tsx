@@ -127,8 +127,9 @@ function Drain({ node, workers }: NodeProps) {
   const loss = useStopLoss(node, running === 0);
   if (running === undefined) return null;
   if (running > 0) {
+    const state = node.draining ? "Draining" : "Cordoned";
     return (
-      <Progress isDone={false} text={`Draining: ${counted(running, "task")} still running.`} />
+      <Progress isDone={false} text={`${state}: ${counted(running, "task")} still running.`} />
     );
   }
   if (loss === undefined) return null;

@@ -50,7 +50,7 @@ export function NodePage({ name, nodes, workers }: NodePageProps) {
               <DrainProgress node={node} workers={workers.data} />
               <div class="nodes-layout">
                 <div class="stack">
-                  <Gpus only={node.name} />
+                  <Gpus nodes={[node]} />
                   <Workers query={workers} nodes={all} only={node.name} />
                   <RecentTasks node={node.name} />
                 </div>

@@ -37,7 +37,7 @@ export function NodesPage() {
                   <NodeCard key={node.id} node={node} all={all} workers={workers.data} />
                 ))}
             </div>
-            <Gpus />
+            <Gpus nodes={all} />
             <Workers query={workers} nodes={all} />
           </>
         )}
