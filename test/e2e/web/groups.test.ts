@@ -78,6 +78,7 @@ test(
       .getByText("Ship <b>it</b>?")
       .waitFor();
     expect(await page.locator("[data-step=lint]").innerText()).toContain("may fail");
+    await page.locator("[data-step=ship]").getByText("Needs approval").waitFor();
     await expectAccessible(page);
 
     // The second click must not answer the question that the first one opens.

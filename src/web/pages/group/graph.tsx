@@ -1,8 +1,9 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import type { StepView } from "../../../core/group/view.ts";
+import { isFinal } from "../../../core/task/state.ts";
 import { useLoader } from "../../api/use-query.ts";
-import { GroupMeter, iconOf, stateText, toneOf } from "../../ui/badge.tsx";
+import { GroupMeter, iconOf, stateText, type Tone, toneOf } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { Elapsed } from "../../ui/time.tsx";
@@ -133,7 +134,7 @@ function Cards(props: GraphProps & { readonly layout: Layout }) {
         data-step={step.name}
         data-state={step.state}
         data-array={step.isArray || undefined}
-        data-tone={step.state ? toneOf(step.state) : "neutral"}
+        data-tone={toneOfStep(step)}
         title={tooltipOf(step)}
         aria-pressed={onSelect && step.name === selected}
         tabIndex={step.name === tabStop ? 0 : -1}
@@ -145,6 +146,15 @@ function Cards(props: GraphProps & { readonly layout: Layout }) {
       </button>
     );
   });
+}
+
+function toneOfStep(step: GraphStep): Tone {
+  if (awaitsAnswer(step)) return "warning";
+  return step.state ? toneOf(step.state) : "neutral";
+}
+
+function awaitsAnswer({ state, approval }: GraphStep): boolean {
+  return state !== undefined && approval?.answer === null && !isFinal(state);
 }
 
 function tooltipOf({ name, needs, reason, note, gates = [] }: GraphStep): string {
@@ -164,9 +174,15 @@ function conditionsOf({ if: condition, allowFailure, gates = [] }: GraphStep): s
     .join(", ");
 }
 
+function labelOf(step: GraphStep): string | undefined {
+  if (awaitsAnswer(step)) return "Needs approval";
+  return step.state && stateText(step.state);
+}
+
 function CardContent({ step }: { readonly step: GraphStep }) {
   const { state, counts, node, startedAt = null, finishedAt = null } = step;
   const conditions = conditionsOf(step);
+  const label = labelOf(step);
   return (
     <>
       <span class="graph-icon">
@@ -176,9 +192,9 @@ function CardContent({ step }: { readonly step: GraphStep }) {
       <span class="graph-time number">
         {startedAt && <Elapsed of={{ startedAt, finishedAt }} />}
       </span>
-      {counts ? (
+      {counts && !awaitsAnswer(step) ? (
         <span class="graph-detail">
-          <span class="visually-hidden">{state && stateText(state)}</span>
+          <span class="visually-hidden">{label}</span>
           <GroupMeter counts={counts} />
           <span class="number">
             {counts.total - counts.waiting - counts.running - counts.skipped}/{counts.total}
@@ -186,7 +202,7 @@ function CardContent({ step }: { readonly step: GraphStep }) {
         </span>
       ) : (
         <span class="graph-detail">
-          {state && <span class="graph-state">{stateText(state)}</span>}
+          {label && <span class="graph-state">{label}</span>}
           <span class="truncate">{node ?? step.note ?? (step.isArray ? "array" : "")}</span>
         </span>
       )}
