@@ -1,5 +1,6 @@
 import { limits } from "../core/limits.ts";
 import type { RemovalPreview } from "../core/membership/removal.ts";
+import type { ChannelView } from "../core/notify/view.ts";
 import { importedCommand } from "../core/schedule/imported.ts";
 import { isLimitChosen } from "../core/schedule/kept-runs.ts";
 import type { ScheduleView, TemplateView } from "../core/schedule/view.ts";
@@ -41,7 +42,8 @@ export function failedTicks({ when, next, recentRuns }: ScheduleView): number {
   // An @always schedule has recovered once no restart is pending, although no run has succeeded.
   if (isAlways({ when }) && next.length === 0) return 0;
   const decisive = recentRuns
-    .filter(({ state, isRetried }) => !isRetried && (state === "SUCCESS" || hasFailed(state)))
+    .filter(({ isRetried, isInherited }) => !isRetried && !isInherited)
+    .filter(({ state }) => state === "SUCCESS" || hasFailed(state))
     .toSorted((a, b) => Date.parse(b.scheduledAt) - Date.parse(a.scheduledAt));
   const ticks = [...Map.groupBy(decisive, ({ scheduledAt }) => scheduledAt).values()];
   const success = ticks.findIndex((runs) => runs.every(({ state }) => state === "SUCCESS"));
@@ -74,6 +76,26 @@ export function adviceFor({ state, advice, voters }: ScheduleView): readonly str
       "If they will not return: blanket recover NODE...",
     ]
   );
+}
+
+/** Says that an edit has not reached the runs that are under way. */
+export function outdatedText({ outdatedRuns = [] }: ScheduleView): string | undefined {
+  const { length } = outdatedRuns;
+  if (length === 0) return undefined;
+  return `${counted(length, "run")} still ${length === 1 ? "uses" : "use"} the task as it was before the schedule was changed`;
+}
+
+/** Whether cancelling a run makes the schedule start its current task at once. */
+export function restartsRuns(schedule: ScheduleView): boolean {
+  return isAlways(schedule) && !schedule.paused;
+}
+
+/** The channels among the schedule's alerts whose messages do not arrive. */
+export function failingChannels(
+  { alerts }: ScheduleView,
+  channels: readonly ChannelView[],
+): readonly ChannelView[] {
+  return channels.filter(({ name, error }) => error !== null && alerts?.to.includes(name));
 }
 
 /** The task of a schedule in one line. */

@@ -4,7 +4,12 @@ import { formatDuration } from "../../core/duration.ts";
 import type { RunSummary, ScheduleView, SkippedView } from "../../core/schedule/view.ts";
 import { hasFailed } from "../../core/task/state.ts";
 import { counted, countText } from "../../present/count.ts";
-import { dependsOnZone, expectedTicks } from "../../present/schedule.ts";
+import {
+  dependsOnZone,
+  expectedTicks,
+  outdatedText,
+  restartsRuns,
+} from "../../present/schedule.ts";
 import { age } from "../../present/times.ts";
 import { shortId } from "../present/short-id.ts";
 import { wallText } from "./ticks.ts";
@@ -47,4 +52,12 @@ export function skippedText(schedule: ScheduleView, skipped: SkippedView): strin
   if (count === 1) return `${timeIn(schedule, from)}: ${reason}`;
   const ticks = isEstimate ? `at least ${countText(count)} ticks` : counted(count, "tick");
   return `${ticks} from ${timeIn(schedule, from)} to ${timeIn(schedule, to)}: ${reason}`;
+}
+
+/** Undefined unless runs of an earlier version of the task are under way. */
+export function describeOutdated(schedule: ScheduleView): string | undefined {
+  const text = outdatedText(schedule);
+  if (text === undefined || !restartsRuns(schedule)) return text;
+  const ids = (schedule.outdatedRuns ?? []).map((id) => shortId(id));
+  return `${text}; to restart ${ids.length === 1 ? "it" : "them"}: blanket cancel ${ids.join(" ")}`;
 }

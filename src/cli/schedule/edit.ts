@@ -10,10 +10,8 @@ import { scheduleSourceOf } from "../../core/named/applied-type.ts";
 import { unwrapJob, wrapJob, startsWithWrapper } from "../../core/schedule/cron-wrapper.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { dataUseText, mergeData, parseDataUses } from "../../core/spec/data-use.ts";
-import { isAlways } from "../../core/spec/schedule-definition.ts";
 import { isFilePart } from "../../core/spec/submitted-file.ts";
 import { isMasked } from "../../core/task-type/mask.ts";
-import { isFinal } from "../../core/task/state.ts";
 import { withUploads } from "../actions/with-uploads.ts";
 import { Command } from "../command.ts";
 import { editFlags as taskEditFlags, readChanges } from "../commands/edit.ts";
@@ -142,11 +140,6 @@ async function newJobScript({ task }: ScheduleView, flags: Flags, command: strin
 function sayEffects(saved: SavedSchedule): void {
   if (saved.source !== null && saved.result === "changed") {
     say(`blanket: warning: it comes from ${saved.source}; applying that again undoes this edit.`);
-  }
-  const isRunning = saved.recentRuns.some(({ state }) => !isFinal(state));
-  if (isAlways(saved) && saved.result === "changed" && isRunning && !saved.paused) {
-    const restart = `blanket cancel all --schedule ${saved.name}`;
-    say(`Its current runs do not change. To restart them: ${restart}`);
   }
 }
 

@@ -15,7 +15,14 @@ import { colourOf, paint } from "../present/colour.ts";
 import { describeAlerts, describeNotification } from "../present/notifications.ts";
 import { shortId } from "../present/short-id.ts";
 import { renderRows, type ListScreen } from "../present/table.ts";
-import { nextTicks, runText, skippedText, timeIn, timingText } from "./describe.ts";
+import {
+  describeOutdated,
+  nextTicks,
+  runText,
+  skippedText,
+  timeIn,
+  timingText,
+} from "./describe.ts";
 
 /** A row without a value is omitted. */
 type Row = readonly [label: string, value: string | null | undefined | false];
@@ -35,6 +42,7 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
       reason === null || (state === "PAUSED" && !schedule.cause) ? state : `${state}: ${reason}`,
     ],
     ...adviceFor(schedule).map((sentence): Row => ["advice", sentence]),
+    ["outdated", describeOutdated(schedule)],
     ...nextTicks(schedule, now).map((tick): Row => ["next", tick]),
     ["queued", queued > 0 && counted(queued, "tick")],
     ...(schedule.private ? [["private", privateText(schedule)] as const] : taskRows(schedule.task)),

@@ -3,7 +3,7 @@ import { asJson } from "../actions/submit.ts";
 import type { FlagTable, GivenFlags, jsonFlag } from "../flags/flag-table.ts";
 import { describeAlerts } from "../present/notifications.ts";
 import { print, say } from "../terminal/terminal.ts";
-import { nextTicks, timingText } from "./describe.ts";
+import { describeOutdated, nextTicks, timingText } from "./describe.ts";
 
 export const quietFlag = {
   quiet: { kind: "switch", char: "q", summary: "Print only names." },
@@ -15,6 +15,8 @@ export type OutputFlags = GivenFlags<typeof quietFlag & typeof jsonFlag>;
 export async function reportSaved(saved: SavedSchedule, flags: OutputFlags): Promise<void> {
   const { name, result, state, reason, warnings } = saved;
   for (const warning of warnings) say(`blanket: warning: ${warning}`);
+  const outdated = describeOutdated(saved);
+  if (outdated !== undefined) say(outdated);
   if (flags.json === true) return print(asJson(saved));
   if (flags.quiet === true) return print(`${name}\n`);
   const lines = [

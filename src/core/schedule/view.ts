@@ -59,6 +59,8 @@ export interface RunSummary extends Pick<TaskView, "id" | "state" | "node" | "fi
   readonly duration: number | null;
   /** Whether a manual retry has replaced it. */
   readonly isRetried: boolean;
+  /** It ended before the schedule was created, so it says nothing about this one's health. */
+  readonly isInherited?: true;
 }
 
 export interface SkippedView extends Pick<SkippedTicks, "kind" | "count" | "reason"> {
@@ -86,6 +88,8 @@ export interface ScheduleStatus {
   readonly next: readonly string[];
   /** Newest first. */
   readonly recentRuns: readonly RunSummary[];
+  /** The ids of the unended runs whose task is not the current one. Absent if there are none. */
+  readonly outdatedRuns?: readonly string[];
   readonly lastSuccessAt: string | null;
   readonly lastFailure: RunSummary | null;
   /** The rule in effect, if any. */

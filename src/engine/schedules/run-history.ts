@@ -94,6 +94,12 @@ function lastSuccessAt({ replica, named, scheduleClock }: RunHistoryDeps, name: 
   return successes.reduce((last, { finishedAt }) => Math.max(last, finishedAt), 0);
 }
 
+/** Whether the run is left from a deleted schedule of the same name. */
+export function isInherited({ finishedAt }: Row, { createdAt }: Schedule, now: number): boolean {
+  // A creation time from a clock that was ahead must not hide the schedule's own failures.
+  return finishedAt !== 0 && finishedAt < createdAt && createdAt <= now;
+}
+
 function tickOf({ details }: Row): number {
   return details?.schedule?.at ?? 0;
 }

@@ -21,18 +21,19 @@ import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { entryOfTask, fileUnreadField } from "../files/submitted-files.ts";
 import type { Members } from "../membership/members.ts";
 import { type NoticesDeps, showNotifications } from "../query/notifications.ts";
+import { hasScheduleChanged, type ScheduleChangesDeps } from "../query/schedule-changes.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import { isFailedRun } from "../replica/kept-runs.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
 import { retentionOf } from "../submission/submission-spec.ts";
 import { alertsOf } from "./alerts.ts";
-import type { RunHistory } from "./run-history.ts";
+import { isInherited, type RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 import { type NamedSchedule, type TroubleDeps, troubleOf } from "./trouble.ts";
 import { whyUnrunnable } from "./why-unrunnable.ts";
 
-export interface ScheduleStatusDeps extends NoticesDeps, TroubleDeps {
+export interface ScheduleStatusDeps extends NoticesDeps, ScheduleChangesDeps, TroubleDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
@@ -68,14 +69,17 @@ export function scheduleStatus(
   const recent = isKeptRunning
     ? runs.toSorted((a, b) => Math.sign(a.finishedAt) - Math.sign(b.finishedAt))
     : runs;
+  const summarize = (run: Row): RunSummary => ({
+    ...summaryOf(deps, run),
+    ...(isInherited(run, schedule, now) && { isInherited: true }),
+  });
   return {
     ...stateOf(deps, schedule, troubleOf(deps, { id, name, value: schedule }), isOver),
     description: timetable.describe(),
     next: schedule.paused ? [] : next.map(rfc3339),
-    recentRuns: liveFirst(replica, recent.slice(0, limits.recentRunsShown)).map((run) =>
-      summaryOf(deps, run),
-    ),
-    lastFailure: lastFailure === undefined ? null : summaryOf(deps, lastFailure),
+    recentRuns: liveFirst(replica, recent.slice(0, limits.recentRunsShown)).map(summarize),
+    ...outdatedRunsField(deps, name),
+    lastFailure: lastFailure === undefined ? null : summarize(lastFailure),
     lastSuccessAt: lastSuccessAt === 0 ? null : rfc3339(lastSuccessAt),
     alerts: alertsOf(deps, schedule),
     ...fileUnreadField(ports, schedule.definition.task),
@@ -83,6 +87,17 @@ export function scheduleStatus(
     notifications: record === undefined ? [] : showNotifications(deps, record),
     voters: voters.map(members.nameOf),
   };
+}
+
+function outdatedRunsField(
+  deps: ScheduleStatusDeps,
+  name: string,
+): Pick<ScheduleStatus, "outdatedRuns"> {
+  const outdatedRuns = deps.runHistory
+    .unended(name)
+    .filter(({ decided }) => hasScheduleChanged(deps, decided.spec))
+    .map(({ id }) => id);
+  return outdatedRuns.length === 0 ? {} : { outdatedRuns };
 }
 
 function keptForeverField(

@@ -28,7 +28,7 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import { claimedMembers, unendedMembers } from "../replica/claimed-members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { OutboxDelivery } from "./deliver.ts";
-import type { RunHistory } from "./run-history.ts";
+import { isInherited, type RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
 
@@ -232,11 +232,14 @@ function held(deps: TroubleDeps, { name, value }: NamedSchedule): Trouble | unde
 
 /** What became of the last tick. It says nothing once a later run has started. */
 function lastTick(
-  { runHistory }: TroubleDeps,
+  { runHistory, scheduleClock }: TroubleDeps,
   { name, value }: NamedSchedule,
 ): Trouble | undefined {
   const { fault, firedAt = 0 } = value;
-  const last = runHistory.runs(name).find(({ bucket }) => bucket !== "open");
+  const now = scheduleClock.now(name);
+  const last = runHistory
+    .runs(name)
+    .find((run) => run.bucket !== "open" && !isInherited(run, value, now));
   const tick = last?.details?.schedule?.at ?? firedAt;
   const isRepaired =
     fault?.cause === "refused" && last?.bucket === "SUCCESS" && last.createdAt > firedAt;

@@ -212,6 +212,12 @@ const RunSummary = Type.Object({
   finishedAt: orNull(Rfc3339, "When it ended."),
   duration: orNull(Type.Number(), "In seconds."),
   isRetried: Type.Boolean({ description: "Whether a manual retry has replaced it." }),
+  isInherited: Type.Optional(
+    Type.Literal(true, {
+      description:
+        "It ended before the schedule was created, as the run of a deleted one with this name did.",
+    }),
+  ),
 });
 
 const SkippedTicks = Type.Object({
@@ -266,6 +272,11 @@ export const Schedule = Type.Object(
     description: Type.String({ description: "`when` in words.", examples: ["at 02:30"] }),
     next: Type.Array(Rfc3339, { description: "The next three ticks, or restarts of `@always`." }),
     recentRuns: Type.Array(RunSummary, { description: "The latest runs, newest first." }),
+    outdatedRuns: Type.Optional(
+      Type.Array(Type.String({ examples: [exampleId] }), {
+        description: "The runs that have not ended, and were made before `task` last changed.",
+      }),
+    ),
     lastSuccessAt: orNull(Rfc3339, "When a tick last ended in success."),
     lastFailure: orNull(RunSummary, "The newest run that failed. It is kept however old it is."),
     typicalDuration: orNull(Type.Number(), "The median of the recent successful runs, in seconds."),

@@ -16,7 +16,7 @@ interface RunsProps {
 
 const tickOf = (run: TaskView): string => tickText(run.scheduledAt ?? run.createdAt);
 
-export function RunTable({ runs }: RunsProps) {
+export function RunTable({ runs, outdated }: RunsProps & { readonly outdated: readonly string[] }) {
   return (
     <table class="table schedules-table">
       <thead>
@@ -36,6 +36,11 @@ export function RunTable({ runs }: RunsProps) {
             <td class="schedules-text schedules-run">
               <div class="truncate">
                 <a href={link("tasks", run.id)}>{tickOf(run)}</a>
+                {outdated.includes(run.id) && (
+                  <Badge tone="warning" icon="alert">
+                    Old version
+                  </Badge>
+                )}
                 {run.retryOf && (
                   <Badge tone="neutral" icon="retry">
                     Retry

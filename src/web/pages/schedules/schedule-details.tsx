@@ -4,13 +4,7 @@ import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
 import { isAlways } from "../../../core/spec/schedule-definition.ts";
 import { counted } from "../../../present/count.ts";
 import { privateText } from "../../../present/owners.ts";
-import {
-  adviceFor,
-  dependsOnZone,
-  expectedTicks,
-  keptText,
-  scriptText,
-} from "../../../present/schedule.ts";
+import { dependsOnZone, expectedTicks, keptText, scriptText } from "../../../present/schedule.ts";
 import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
 import { shownPath } from "../../../present/submitted-file.ts";
 import { fileUnreadText } from "../../../present/timeout.ts";
@@ -22,13 +16,14 @@ import { byCaller } from "../../ui/by-caller.ts";
 import { dataLinks } from "../../ui/data-links.tsx";
 import { Card, Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
-import { fullTime, RelativeTime } from "../../ui/time.tsx";
+import { RelativeTime } from "../../ui/time.tsx";
 import { TypeLink } from "../../ui/type-link.tsx";
 import { ScheduleActions } from "./actions.tsx";
 import { useScheduledType } from "./alert-fields.tsx";
 import { onRuns } from "./on-runs.ts";
 import { capitalized, ScheduleBadge, schedulesTrail, SourceNotice } from "./parts.tsx";
 import { catchUpLabels, overlapLabels } from "./policies.ts";
+import { Problems } from "./problems.tsx";
 import { byTick } from "./run-chart.ts";
 import { DurationTrend, RunTable } from "./runs.tsx";
 import { localZone, tickText } from "./times.ts";
@@ -59,7 +54,7 @@ export function ScheduleDetails({ name }: { readonly name: string }) {
             <SourceNotice source={schedule.source} />
             <div class="schedules-split">
               <div class="stack">
-                <Runs name={name} />
+                <Runs schedule={schedule} />
                 {schedule.skipped.length > 0 && <Skipped skipped={schedule.skipped} />}
               </div>
               <div class="stack">
@@ -75,33 +70,8 @@ export function ScheduleDetails({ name }: { readonly name: string }) {
   );
 }
 
-function Problems({ schedule }: { readonly schedule: ScheduleView }) {
-  const { state, reason, cause, notifications } = schedule;
-  const advice = adviceFor(schedule).join(" ").replaceAll("`", "");
-  const isUnwanted = state === "ACTIVE" || state === "HELD" || cause === "file-gone";
-  const problems = [
-    ...(reason !== null && isUnwanted ? [capitalized(reason)] : []),
-    ...notifications.flatMap(({ channel, error, pausedUntil }) => {
-      const pause =
-        pausedUntil && `, which is paused until ${fullTime.format(Date.parse(pausedUntil))}`;
-      return error
-        ? `A message about missed ticks did not reach ${channel}${pause ?? ""}: ${error}`
-        : [];
-    }),
-  ];
-  return (
-    <>
-      {problems.map((problem) => (
-        <p key={problem} class="notice" data-tone="danger">
-          {problem}
-        </p>
-      ))}
-      {advice !== "" && <p class="muted">{advice}</p>}
-    </>
-  );
-}
-
-function Runs({ name }: { readonly name: string }) {
+function Runs({ schedule }: { readonly schedule: ScheduleView }) {
+  const { name, outdatedRuns = [] } = schedule;
   const query = useQuery(
     "GET /task/",
     { schedule: name, reverseSort: true, limit: runsShown.chart },
@@ -122,7 +92,10 @@ function Runs({ name }: { readonly name: string }) {
                 <p>Each tick adds a run here.</p>
               </Empty>
             ) : (
-              <RunTable runs={runs.toSorted(byTick).slice(0, runsShown.table)} />
+              <RunTable
+                runs={runs.toSorted(byTick).slice(0, runsShown.table)}
+                outdated={outdatedRuns}
+              />
             )
           }
         </Loaded>

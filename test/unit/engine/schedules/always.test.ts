@@ -6,11 +6,13 @@ import { Readable } from "node:stream";
 
 import { expect, test } from "vitest";
 
+import { renderSchedule } from "../../../../src/cli/schedule/render-schedule.ts";
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
 import { namedId } from "../../../../src/core/named/named.ts";
 import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { sha256 } from "../../../../src/node/sha256.ts";
 import { scheduleFindings } from "../../../../src/present/health/cluster.ts";
+import { conditionOf } from "../../../../src/present/schedule.ts";
 import { startGroupCluster, trio } from "../../../support/group-cluster.ts";
 import { restored, resume, types } from "../backup/steps.ts";
 
@@ -57,6 +59,41 @@ test("the delay grows to 5 minutes, and a run that lasts resets it", async () =>
   expect(scheduleFindings([await show()])).toMatchObject([{ severity: "ok" }]);
   await pass(2 * minute);
   expect(delays().slice(11)).toEqual([300, 1]);
+});
+
+test("an edit of the task names the run that predates it, until that is restarted", async () => {
+  const { pass, runs, cancel, show, at } = await start(["rabbit"]);
+  const edit = (fields: object) => {
+    const task = { type: "plain", environment: { LABEL: "job" }, tags: [], files: [], ...fields };
+    const definition = { ...scheduleDefaults, when: "@always", title: "Board", task };
+    return at((control) => control.setSchedule("job", { definition, paused: false }, "test"));
+  };
+  await edit({});
+  expect(await show()).not.toHaveProperty("outdatedRuns");
+  const saved = await edit({ environment: { LABEL: "job", PORT: "2" } });
+  expect(saved.schedule.outdatedRuns).toEqual([runs[0].id]);
+  const shown = renderSchedule(await show(), { colour: false, now: 0 });
+  expect(shown).toMatch(new RegExp(`outdated .* blanket cancel ${runs[0].id.slice(0, 8)}`));
+  await cancel(runs[0]);
+  await pass(5 * second);
+  expect(runs).toHaveLength(2);
+  expect(await show()).not.toHaveProperty("outdatedRuns");
+});
+
+test("a new schedule is not failing for the runs of a deleted one with its name", async () => {
+  const { pass, set, show, at } = await start(
+    ["rabbit"],
+    { runMs: 100, exits: [1] },
+    { when: "@every 1m" },
+  );
+  await pass(90 * second);
+  expect(conditionOf(await show())).toBe("failing");
+  await at((control) => control.removeSchedule("job"));
+  await set();
+  expect((await show()).recentRuns[0]).toMatchObject({ state: "ERROR", isInherited: true });
+  expect(conditionOf(await show())).toBe("active");
+  await pass(90 * second);
+  expect(conditionOf(await show())).toBe("failing");
 });
 
 test("a cancelled run is restarted, unless the schedule is paused or removed", async () => {
