@@ -45,6 +45,25 @@ test("an edited @always schedule offers to restart its run", async ({ open, node
   await page.getByRole("dialog", { name: `Delete ${title}?` }).waitFor();
 });
 
+test("each Duplicate makes another copy", async ({ open, node }) => {
+  const names = ["web-twin", "web-twin-copy", "web-twin-copy-2"];
+  await node.request("PUT", "/schedule/web-twin", {
+    title: "Twin",
+    when: "@yearly",
+    task: bash("true"),
+  });
+  onTestFinished(async () => {
+    for (const name of names) await node.request("DELETE", `/schedule/${name}`);
+  });
+  const page = await open("schedules");
+  for (const title of ["Twin (copy)", "Twin (copy 2)"]) {
+    await page.goto(`${node.url}/ui/schedules/web-twin/duplicate`);
+    await page.getByRole("button", { name: "Create schedule" }).click();
+    await page.getByRole("heading", { name: title, exact: true }).waitFor();
+  }
+  expect(page.url()).toMatch(/web-twin-copy-2$/);
+});
+
 test("a double click starts one run, whose alert does not arrive", async ({ open }) => {
   const receiver = createServer((_request, response) => response.writeHead(404).end());
   await once(receiver.listen(0, "127.0.0.1"), "listening");

@@ -8,22 +8,28 @@ import { emptyRows, invalid } from "../../task-form/changes.ts";
 import { withOrigins } from "../../task-form/draft-fields.ts";
 import { bodyOf, formOf, patchOf, type ScheduleForm } from "./form.ts";
 
-/** The copy of an imported job gets its own source, because an import may claim a job with none. */
-export function copyOf(original: ScheduleView): ScheduleView {
+/**
+ * The copy gets a name that is not among `taken`. That of an imported job gets its own source,
+ * because an import may claim a job with none.
+ */
+export function copyOf(original: ScheduleView, taken: readonly string[] = []): ScheduleView {
   const { name, title, task } = original;
+  const nameOf = (number: number) => (number === 1 ? `${name}-copy` : `${name}-copy-${number}`);
+  let number = 1;
+  while (taken.includes(nameOf(number))) number += 1;
   const isImported = task.labels?.[originLabel] !== undefined;
   return {
     ...original,
-    name: `${name}-copy`,
-    ...(title !== undefined && { title: titleOfCopy(title) }),
+    name: nameOf(number),
+    ...(title !== undefined && { title: titleOfCopy(title, number) }),
     task: isImported
       ? { ...task, labels: { ...shownLabels(task.labels), [sourceLabel]: "(copy)" } }
       : task,
   };
 }
 
-function titleOfCopy(title: string): string {
-  const suffix = " (copy)";
+function titleOfCopy(title: string, number: number): string {
+  const suffix = number === 1 ? " (copy)" : ` (copy ${number})`;
   const kept = Array.from(title).slice(0, limits.scheduleTitleCharactersMax - suffix.length);
   return kept.join("") + suffix;
 }

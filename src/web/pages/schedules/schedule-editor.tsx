@@ -88,13 +88,16 @@ function DeletedNotice({ last }: { readonly last: ScheduleView | undefined }) {
 
 export function DuplicateSchedule({ name }: { readonly name: string }) {
   const query = useQuery("GET /schedule/:name", { name });
+  const others = useQuery("GET /schedule/", {}, { everyMs: Infinity });
   return (
     <Page title={`Duplicate ${query.data?.title ?? name}`} trail={schedulesTrail}>
       {/* The form stays even if the original is deleted meanwhile. */}
       <Loaded query={{ ...query, error: query.data ? undefined : query.error }}>
         {(original) => {
           if (original.private || !can("submit")) return <Forbidden />;
-          const copy = copyOf(original);
+          if (others.data === undefined) return <Loaded query={others}>{() => null}</Loaded>;
+          const taken = others.data.map((other) => other.name);
+          const copy = copyOf(original, taken);
           return (
             <Editor draftName={`schedule-copy/${name}`} initial={formOfCopy(copy)} copy={copy} />
           );
