@@ -6,6 +6,8 @@ import { renderSchedules } from "../../../src/cli/schedule/render-list.ts";
 import { parseSchedule } from "../../../src/contract/rest/schedule.ts";
 import { toEditableTask } from "../../../src/core/schedule/cron-wrapper.ts";
 import { toDefinitionView, privateSchedule } from "../../../src/core/schedule/view.ts";
+import { maskSecrets } from "../../../src/core/task-type/mask.ts";
+import { scriptText } from "../../../src/present/schedule.ts";
 import { bodyOfCopy, copyOf } from "../../../src/web/pages/schedules/copy.ts";
 import { formOf, patchOf } from "../../../src/web/pages/schedules/form.ts";
 import { matching, parseOrder, sorted } from "../../../src/web/pages/schedules/list-order.ts";
@@ -50,6 +52,15 @@ test("a copy keeps uploads and the pause, and no import prunes it", () => {
   const copy = { ...duplicate(job), name: "job-copy", source: null };
   expect(copy).toMatchObject({ paused: true, task: { ...job.task, labels: { crontab: "mine" } } });
   expect(nameEntries([], [job, copy], options).stale).toEqual(["job"]);
+});
+
+test("a page shows no mask for a password that every reader can fetch", () => {
+  const command = "dump --password=hunter2";
+  const task = { type: "bash_task", environment: { DEFAULT_COMMAND: command }, cron: true };
+  const stored = toEditableTask(view("job", { task }).task);
+  const fetched = maskSecrets(stored.environment);
+  expect(fetched["DEFAULT_COMMAND"]).toContain(command);
+  expect(scriptText({ ...stored, environment: fetched })).toBe(command);
 });
 
 test("a copy never stores a mask", () => {
