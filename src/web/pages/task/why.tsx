@@ -2,6 +2,7 @@ import { shortIdDigits } from "../../../core/ids.ts";
 import type { NodeWhy, Why } from "../../../core/placement/explanation.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { describePlace } from "../../../present/owners.ts";
+import { taskName } from "../../../present/task-name.ts";
 import { messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { onNodes, onTask, useQuery } from "../../api/use-query.ts";
@@ -9,6 +10,7 @@ import { canChange } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { iconOf } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
 import { DependencyList } from "./details.tsx";
 import { patchTask } from "./edit-dialog.tsx";
@@ -50,7 +52,11 @@ export function WhyCard({ task }: { readonly task: TaskView }) {
       <div class="stack">
         <div>
           <h2>{title}</h2>
-          <p>{why ? summaryOf(why) : (task.reason ?? (error && messageOf(error)))}</p>
+          <p>
+            <NodeText
+              text={why ? summaryOf(why) : (task.reason ?? (error ? messageOf(error) : ""))}
+            />
+          </p>
           {task.state === "HELD" && (
             <p class="muted">
               {task.cause === "voters-removed"
@@ -93,7 +99,7 @@ function TagAdvice({ why: { task, tagsToRun: tags } }: { readonly why: Why }) {
         scope="submit"
         label={`Run it without ${dropped}`}
         confirm={{
-          title: "Change the task's tags?",
+          title: `Change the tags of ${taskName(task)}?`,
           text: `It can then run on a node that lacks ${dropped}.`,
           verb: "Change the tags",
         }}
