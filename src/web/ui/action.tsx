@@ -79,8 +79,9 @@ export function Action(props: ActionProps) {
       {...(isIconOnly && { title: label, "aria-label": label })}
       data-tone={isIrreversible ? "danger" : undefined}
       aria-busy={isSending}
-      // Unlike `disabled`, this keeps the keyboard's focus.
-      aria-disabled={isDisabled}
+      // Unlike `disabled`, this keeps the keyboard's focus. "false" would contradict a disabled
+      // fieldset around the button.
+      aria-disabled={isDisabled || undefined}
       onClick={(event) => {
         if (!isRepeatedClick(event)) void once(act);
       }}
