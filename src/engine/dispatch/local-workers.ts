@@ -61,7 +61,7 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
     assertReady(deps);
     const worker = workers.find(idOrPrefix);
     assertCanSetPaused(worker, paused);
-    workers.setPaused(worker, paused);
+    workers.pauses.set(worker, paused);
     if (paused) deps.claimAhead.withdraw();
     const operations =
       worker.kind === "node" ? [pausedSlotsWrite(workers)] : storedOperations([worker]);
@@ -143,7 +143,7 @@ function pausedSlotsWrite(workers: Workers): StoreOperation {
     kind: "put",
     table: "meta",
     key: "pausedSlots",
-    value: workers.pausedSlots().join("\n"),
+    value: workers.pauses.slots().join("\n"),
   };
 }
 
@@ -157,8 +157,8 @@ function storedOperations(workers: readonly Worker[]): readonly StoreOperation[]
 }
 
 /**
- * A second pause changes nothing. A stopping worker can be resumed, unless it is attached or external: its client may be gone, and
- * then nothing would ever stop it.
+ * A second pause changes nothing. A stopping worker can be resumed, unless it is attached or
+ * external: its client may be gone, and then nothing would ever stop it.
  * @throws TRANSITION_ILLEGAL
  */
 function assertCanSetPaused(worker: Worker, paused: boolean): void {

@@ -8,6 +8,7 @@ import type { WorkerGroup } from "../../core/placement/why.ts";
 import { createLedger, type Ledger, type Reservation } from "../../core/resources/ledger.ts";
 import { noCapacity, type Room, roomOf } from "../../core/resources/room.ts";
 import type { ExternalTerms, JournalStarting } from "../../core/store/journal.ts";
+import { createWorkerPauses, type WorkerPauses } from "../../core/worker-pauses.ts";
 import type { WorkerView, StoredWorker } from "../../core/worker.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { findWorker } from "./find-worker.ts";
@@ -50,6 +51,7 @@ export interface SlotGroup extends SlotKind {
 /** This node's workers. */
 export interface Workers {
   readonly ledger: Ledger;
+  readonly pauses: WorkerPauses<Worker>;
   roomOf(group: SlotGroup): Room | undefined;
   /** Whether it takes tasks once it is idle. */
   acceptsTasks(worker: Worker): boolean;
@@ -75,12 +77,6 @@ export interface Workers {
   forAdopted(journal: JournalStarting, takesSlot: boolean): Worker | undefined;
   /** Adds a worker that was read from the store, unless it already exists. */
   restore(stored: StoredWorker): void;
-  /** Also ends a pending stop. */
-  setPaused(worker: Worker, paused: boolean): void;
-  /** The paused ones of the node's own slots, including those that do not exist now. */
-  pausedSlots(): readonly string[];
-  /** Replaces them with those that were read from the store. */
-  restorePausedSlots(ids: readonly string[]): void;
   remove(worker: Worker): void;
   /** Marks the worker as busy with the task, and takes the attempt's resources. */
   occupy(worker: Worker, task: TaskId, reserved?: Reservation): void;
@@ -129,8 +125,7 @@ interface State extends Obstacles {
   readonly surplus: Set<Worker>;
   /** Includes those that a user has since removed. */
   gpuSlotsMade?: number;
-  /** By id, because a GPU slot is made only once its card is detected. */
-  pausedSlots: Set<string>;
+  readonly pauses: WorkerPauses<Worker>;
 }
 
 export function createWorkers(options: EngineOptions): Workers {
@@ -138,20 +133,12 @@ export function createWorkers(options: EngineOptions): Workers {
   const groups = new Map<string, SlotGroup>();
   const ledger = createLedger(options.capacity ?? noCapacity);
   const surplus = new Set<Worker>();
-  const state: State = {
-    options,
-    ledger,
-    workers,
-    groups,
-    surplus,
-    offers: [],
-    number: 0,
-    pausedSlots: new Set(),
-  };
+  const pauses = createWorkerPauses(workers, (worker) => refresh(state, worker));
+  const state: State = { options, ledger, workers, groups, surplus, pauses, offers: [], number: 0 };
   const list = (): Slot[] => [...workers.values()].filter(isSlot);
   return {
     ...driverMethods(state),
-    ...pauseMethods(state),
+    pauses,
     ledger,
     roomOf: (group) => roomOf(group, ledger.room()),
     acceptsTasks: (worker) => acceptsTasks(state, worker),
@@ -209,29 +196,6 @@ export function createWorkers(options: EngineOptions): Workers {
     summary: () => summaries(state).filter(({ driver }) => !driver),
     total: () => countSlots(state, "members") - surplus.size,
     free: () => countSlots(state, "free"),
-  };
-}
-
-function pauseMethods(
-  state: State,
-): Pick<Workers, "setPaused" | "pausedSlots" | "restorePausedSlots"> {
-  return {
-    setPaused(worker, paused) {
-      worker.stopping = false;
-      worker.paused = paused;
-      if (!paused) state.pausedSlots.delete(worker.id);
-      else if (worker.kind === "node") state.pausedSlots.add(worker.id);
-      refresh(state, worker);
-    },
-    pausedSlots: () => [...state.pausedSlots],
-    restorePausedSlots(ids) {
-      state.pausedSlots = new Set(ids);
-      for (const worker of state.workers.values()) {
-        if (worker.kind !== "node") continue;
-        worker.paused = state.pausedSlots.has(worker.id);
-        refresh(state, worker);
-      }
-    },
   };
 }
 
@@ -303,7 +267,7 @@ function growGpuSlots(state: State, count: number, createdAt: number): void {
   for (let number = (state.gpuSlotsMade ?? 0) + 1; number <= count; number += 1) {
     state.gpuSlotsMade = number;
     const id = gpuSlotId(name, number);
-    put(state, id, { ...facts, paused: state.pausedSlots.has(id) }, { isForGpus: true });
+    put(state, id, { ...facts, paused: state.pauses.slots().includes(id) }, { isForGpus: true });
   }
 }
 

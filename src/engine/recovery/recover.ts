@@ -90,7 +90,7 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
     if (value !== undefined) workers.restore(value);
   }
   const [pausedSlots = ""] = await store.getMany("meta", ["pausedSlots"]);
-  workers.restorePausedSlots(String(pausedSlots).split("\n").filter(Boolean));
+  workers.pauses.restoreSlots(String(pausedSlots).split("\n").filter(Boolean));
   for await (const { key, value } of store.scan("gone")) {
     if (value !== undefined) gone.load(key, value);
   }
