@@ -12,6 +12,7 @@ import { useLoader, useQuery } from "../../api/use-query.ts";
 import { StateBadge, toneOf } from "../../ui/badge.tsx";
 import { byCaller } from "../../ui/by-caller.ts";
 import { Icon } from "../../ui/icon.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import { Card } from "../../ui/page.tsx";
 import { Elapsed } from "../../ui/time.tsx";
 import { type GraphStep, WorkflowGraph } from "./graph.tsx";
@@ -93,7 +94,7 @@ function StepDetails({ run, step }: { readonly run: TaskView; readonly step: Ste
       </div>
       {reason && (counts === null || state === "SKIPPED") && (
         <p class="notice" data-tone={state === "SUCCESS" ? "neutral" : toneOf(state)}>
-          {reason}
+          <NodeText text={reason} />
         </p>
       )}
       <StepNotes step={step} />

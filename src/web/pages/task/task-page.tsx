@@ -17,6 +17,7 @@ import { caller } from "../../app/caller.ts";
 import { useParameter } from "../../app/parameters.ts";
 import { GroupMeter, Meter, StateBadge } from "../../ui/badge.tsx";
 import { CopyButton } from "../../ui/copy.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import { Card, Facts, Page, Tabs } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { Elapsed, RelativeTime } from "../../ui/time.tsx";
@@ -271,7 +272,7 @@ function Reason({ task }: { readonly task: TaskView }) {
       class="notice task-reason"
       data-tone={hasFailed(state) || task.cause === "command-failed" ? "danger" : "neutral"}
     >
-      {reason}
+      <NodeText text={reason} />
     </p>
   );
 }
