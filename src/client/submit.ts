@@ -13,6 +13,8 @@ import { type TaskSecrets, withSecretValues } from "./task-secrets.ts";
 /** The request body of a submission (`SubmitBody` in the contract). */
 export interface NewTask extends UserFieldsBody {
   readonly type: string;
+  /** For a `bash_task`: as for `blanket run`, with `{}` and `{NAME}` in an array. */
+  readonly command?: string | string[];
   /** Values must be scalars. The node rejects any other value and names the variable. */
   readonly environment?: Readonly<Record<string, unknown>>;
   /** The variables of the caller's shell, which are stored encrypted. It needs `cwd`. */

@@ -1,4 +1,4 @@
-import { typedComment } from "../core/task-type/shebang.ts";
+import { typedCommandOf } from "../core/task-type/command-variables.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { harmless } from "./harmless.ts";
 
@@ -7,12 +7,6 @@ const charactersMax = 1_000;
 
 /** Stands for a command that the caller may not see. */
 export const privateName = "(private)";
-
-/** Puts the command as it was typed in a comment before `line`, where `commandText` finds it. */
-export function withTypedCommand(line: string, typed: string): string {
-  if (typed.length > charactersMax) return line;
-  return `${typedComment}${typed.replaceAll("\n", " ")}\n${line}`;
-}
 
 /** The task's name, or else its place in a group, or else its `commandText`. Always one line. */
 export function taskName(task: TaskView): string {
@@ -28,10 +22,7 @@ function memberName({ step, type, index, item }: TaskView): string {
 
 /** The command, or else the type and its variables. Always one line. */
 export function commandText(type: string, defaultEnv: TaskView["defaultEnv"]): string {
-  const command = type === "bash_task" ? defaultEnv["DEFAULT_COMMAND"]?.trim() : undefined;
-  if (command?.startsWith(typedComment) === true) {
-    return oneLine(command.slice(typedComment.length).replace(/\n.*/s, ""));
-  }
+  const command = type === "bash_task" ? typedCommandOf(defaultEnv)?.trim() : undefined;
   const variables = Object.entries(defaultEnv).filter(([name]) => !name.startsWith("BLANKET_"));
   return oneLine(command || [type, ...variables.map((pair) => pair.join("="))].join(" "));
 }

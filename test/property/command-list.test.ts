@@ -2,13 +2,13 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { shellLineWithItem } from "../../src/cli/groups/item-placeholder.ts";
 import {
   isComment,
   runsItemAsCommand,
   withoutComments,
 } from "../../src/core/group/command-list.ts";
 import { readStoredItems } from "../../src/core/group/item-file.ts";
+import { shellLineWithItem } from "../../src/core/group/item-placeholder.ts";
 
 function itemsIn(text: string): readonly string[] {
   const items = readStoredItems(Buffer.from(text), "lines", "jobs.txt");

@@ -9,11 +9,17 @@ import { join } from "node:path";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { shellLine } from "../../src/cli/flags/task-flags.ts";
-import { markColumns } from "../../src/cli/groups/column-placeholder.ts";
-import { shellLineFor, shellLineWithItem } from "../../src/cli/groups/item-placeholder.ts";
+import { shellLineFor } from "../../src/cli/groups/member-command.ts";
 import { orUndefined } from "../../src/core/errors.ts";
 import { unfilledPlaceholder } from "../../src/core/group/braces.ts";
+import { markColumns } from "../../src/core/group/column-placeholder.ts";
+import {
+  commandToCopy,
+  fillCommand,
+  fillSingleCommand,
+} from "../../src/core/group/fill-command.ts";
+import { shellLineWithItem } from "../../src/core/group/item-placeholder.ts";
+import { shellLine } from "../../src/core/shell-word.ts";
 import { shellWord } from "../../src/present/shell-word.ts";
 import { needs } from "../support/needs.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
@@ -79,6 +85,56 @@ test("bash reads {} as the item in one word", async () => {
   expect(
     cases.map((one, at) => ({ ...one, expected: outputs[at]?.split("\0").slice(0, -1) })),
   ).toEqual(cases);
+});
+
+test("the copy of an array or a member does what the original did", async () => {
+  needs("bash");
+  const extra = fc.constantFrom(
+    "{1}",
+    "{LR}",
+    "--lr={LR}",
+    "{1..3}",
+    "{a,b}",
+    "'{}'",
+    "A=b",
+    "{.}",
+  );
+  const mixedCase = fc
+    .tuple(text, fc.array(extra, { maxLength: 3 }))
+    .map(([item, words]) => ({ item, command: ["printf", "%s\\0", "{}", ...words] }));
+  const seed = Number(process.env["BLANKET_SEED"] ?? 1);
+  const all = fc.oneof(lineCase, wordsCase, scriptCase, mixedCase);
+  const context = { header: { columns: ["LR"] }, isNumeric: false, wording: "fields" };
+  const runs = (await fc.sample(all, { seed, numRuns: 200 })).map(({ item, command }) => {
+    const own = { OTHER: "x", LR: "a b", BLANKET_ITEM: item };
+    const { variables } = fillCommand(command, context);
+    const array = fillCommand([commandToCopy(variables, true)], context);
+    const member = fillSingleCommand(
+      [commandToCopy({ ...own, ...variables }, false)],
+      own,
+      "fields",
+    );
+    return [variables, array.variables, member.variables].map(
+      ({ DEFAULT_COMMAND }) =>
+        `export OTHER=x LR='a b' BLANKET_ITEM=${shellWord(item)}; eval ${shellWord(DEFAULT_COMMAND)}; printf '\\1'\n`,
+    );
+  });
+  const [original, ...copies] = [0, 1, 2].map((at) => {
+    const input = runs.map((lines) => lines[at]).join("");
+    return execFileSync("bash", { input, encoding: "utf8" }).split("\u0001");
+  });
+  expect(copies).toEqual([original, original]);
+});
+
+test("the copy of an array whose script has braces as text keeps them", () => {
+  const command = commandToCopy(
+    { DEFAULT_COMMAND: `echo '{}'; echo a | xargs -I{} echo {}` },
+    true,
+  );
+  const { variables } = fillCommand([command], { header: { columns: [] }, wording: "fields" });
+  needs("bash");
+  const input = variables["DEFAULT_COMMAND"];
+  expect(execFileSync("bash", { input, encoding: "utf8" })).toBe("{}\na\n");
 });
 
 test.each(["bash", "sh"])("%s reads the forms of GNU parallel as parallel does", async (shell) => {

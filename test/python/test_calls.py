@@ -241,7 +241,8 @@ def test_the_typed_options_are_the_fields_of_a_submission(client):
         for schema in api["components"]["schemas"].values()
         if "sealedEnvironment" in schema.get("properties", ())
     }
-    assert {"type", *_options.fields_of(dict.fromkeys(TaskOptions.__annotations__, {}))} == fields
+    options = _options.fields_of(dict.fromkeys(TaskOptions.__annotations__, {}))
+    assert {"type", "command", *options} == fields
 
 
 def test_a_secret_reaches_commands_and_calls_and_is_masked(client, monkeypatch):

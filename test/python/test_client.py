@@ -66,6 +66,8 @@ def test_arrays_and_workflows(client):
     array = client.run("echo $BLANKET_ITEM | tee n", array={"range": "0-2", "max_parallel": 2})
     assert array.wait().logs() == "0\n1\n2\n"
     assert (array.download("array") / "0/n").read_text() == "0\n"
+    sweep = client.run(["echo", "lr={LR}"], array={"matrix": {"LR": [0.1, "a  b"]}})
+    assert sweep.wait().logs() == "lr=0.1\nlr=a  b\n"
     steps = {"b": {"command": "echo 1"}, "a": {"command": "echo 2 | tee n", "needs": ["b"]}}
     client.request("PUT", "/task_type/two", {"steps": steps})
     run = client.submit("two").wait()

@@ -1,5 +1,6 @@
 import { string } from "@oclif/core/args";
 
+import { shellLine } from "../../core/shell-word.ts";
 import { resolveId } from "../actions/task-ids.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
@@ -7,7 +8,6 @@ import { execIn } from "../enter/exec.ts";
 import { taskArgument } from "../enter/task-argument.ts";
 import { connectionFlags, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { shellLine } from "../flags/task-flags.ts";
 
 const execFlags = {
   interactive: {

@@ -4,16 +4,19 @@ import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { withLocalScript } from "../../client/uploads/requests.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { withTypedCommand } from "../../present/task-name.ts";
+import type { Filled } from "../../core/group/fill-command.ts";
+import { shellLine } from "../../core/shell-word.ts";
+import { scriptVariable } from "../../core/task-type/command-variables.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
 import { checkReportFlags, submitAndReport, reportFlags } from "../actions/submit.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
-import { shellLine, newTaskFlags, readNewTask, readVariables } from "../flags/task-flags.ts";
+import { newTaskFlags, readNewTask, readVariables } from "../flags/task-flags.ts";
 import type { EachFile } from "../groups/each-file.ts";
-import { groupFlags, readGroupFields, type GroupFlags } from "../groups/flags.ts";
+import { groupFlags, readGroupFields } from "../groups/flags.ts";
 import { sayWarnings } from "../terminal/terminal.ts";
 
 const runFlags = {
@@ -115,22 +118,20 @@ export class Run extends Command {
     await checkReportFlags(flags);
     const client = connect(flags);
     const typed = args.command.join(" ");
-    const taskOf = (DEFAULT_COMMAND: string): NewTask => ({
+    const taskOf = (variables: Environment): NewTask => ({
       ...fields,
       type: "bash_task",
-      environment: { ...fields.environment, DEFAULT_COMMAND },
+      environment: { ...fields.environment, ...variables },
       ...(jobScript !== undefined && { jobScript }),
     });
     let file: EachFile | undefined;
     if (flags.each !== undefined) {
       const { readEachFile } = await import("../groups/each-file.ts");
-      file = await readEachFile(client, taskOf(typed), flags.each, flags);
+      file = await readEachFile(client, taskOf({ [scriptVariable]: typed }), flags.each, flags);
     }
-    const { words, line } =
-      fields.array === undefined
-        ? { words: args.command, line: shellLine(args.command) }
-        : await fillIn(args.command, fields, flags, file, jobScript !== undefined);
-    const task = { ...detached, ...taskOf(await lineToRun(client, line, flags)) };
+    const isJobScript = jobScript !== undefined;
+    const { words, variables } = await fillIn(args.command, fields, flags, { file, isJobScript });
+    const task = { ...detached, ...taskOf(await variablesToSend(client, variables, flags)) };
     const here = flags.detach ? undefined : flags.here;
     if (!flags["dry-run"]) return submitAndReport(client, task, { ...flags, here }, file);
     const { plannedCommands, printPlanned } = await import("../groups/dry-run.ts");
@@ -156,16 +157,19 @@ async function previewJob(task: NewTask, flags: Flags, print: () => Promise<void
   if (!flags.json) sayOptions(job);
 }
 
-async function lineToRun(
+async function variablesToSend(
   client: Client,
-  line: string,
+  variables: Environment,
   flags: Partial<Record<"here" | "cwd" | "key" | "dry-run", unknown>>,
-): Promise<string> {
-  // Windows has no umask.
+): Promise<Environment> {
   // With a key, the task must equal the one that an earlier release submitted.
+  // Windows has no umask.
   const keepsUmask = flags.here || (flags.cwd && !flags.key && process.platform !== "win32");
-  if (!keepsUmask || flags["dry-run"]) return line;
-  return (await import("../enter/own-environment.ts")).withOwnUmask(client, line);
+  const withUmask =
+    keepsUmask && !flags["dry-run"]
+      ? await (await import("../enter/own-environment.ts")).withOwnUmask(client, variables)
+      : variables;
+  return flags.key ? { [scriptVariable]: withUmask[scriptVariable] ?? "" } : withUmask;
 }
 
 /** The fields of `--here --detach`. @throws COMMAND_INVALID */
@@ -185,28 +189,30 @@ async function detachedFields(
   );
 }
 
-/** The command line of an array's members, and the words with their columns marked. */
+/** The variables that hold the command, and its words with their columns marked. */
 async function fillIn(
   command: readonly string[],
   fields: Omit<NewTask, "type">,
-  flags: GroupFlags,
-  file: EachFile | undefined,
-  isJobScript: boolean,
-): Promise<{ readonly words: readonly string[]; readonly line: string }> {
-  const { markColumns } = await import("../groups/column-placeholder.ts");
-  const { checkColumnUses, checkItemUse } = await import("../groups/habits.ts");
-  const { shellLineWithItem, typedLine } = await import("../groups/item-placeholder.ts");
-  const header = file?.table ?? { columns: Object.keys(fields.array?.matrix ?? {}) };
-  const words = markColumns(command, header);
+  flags: Flags,
+  { file, isJobScript }: { readonly file: EachFile | undefined; readonly isJobScript: boolean },
+): Promise<Filled> {
+  const { array, environment = {} } = fields;
+  if (array === undefined && !Object.hasOwn(environment, "BLANKET_ITEM"))
+    return { words: command, variables: { [scriptVariable]: shellLine(command) } };
+  const { fillCommand, fillSingleCommand } = await import("../../core/group/fill-command.ts");
+  if (array === undefined) return fillSingleCommand(command, environment, "flags");
+  const filled = fillCommand(command, {
+    header: file?.table ?? { columns: Object.keys(array.matrix ?? {}) },
+    isNumeric: flags.array !== undefined,
+    wording: "flags",
+    environment,
+    outputs: fields.outputs ?? [],
+    checkpointPaths: fields.checkpointPaths ?? [],
+    cwd: flags.cwd,
+    otherVariables: flags.here ? Object.keys(process.env) : [],
+  });
   // A job script reads its index from a variable.
-  if (!isJobScript || flags.array === undefined) checkItemUse(words, fields, flags);
-  checkColumnUses(fields, flags, command, header);
-  const line = shellLineWithItem(words, flags.array !== undefined);
-  // With a key, the task must equal the one that an earlier release submitted.
-  const isNamedWell = line === shellLine(command) || (fields.name ?? fields.key) !== undefined;
-  const { interpreterOf } = await import("../../core/task-type/shebang.ts");
-  return {
-    words,
-    line: isNamedWell || interpreterOf(line) ? line : withTypedCommand(line, typedLine(command)),
-  };
+  if (!isJobScript || flags.array === undefined)
+    (await import("../groups/habits.ts")).checkItemUse(filled.words, fields, flags);
+  return filled;
 }

@@ -6,8 +6,13 @@ import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { withoutDefaultThreads } from "../../core/resources/cpu-variables.ts";
 import { callerText, callerVariable, softLimitsIn } from "../../core/task-type/caller-process.ts";
+import {
+  commandVariables,
+  scriptVariable,
+  typedVariable,
+} from "../../core/task-type/command-variables.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
 import { interpreterOf } from "../../core/task-type/shebang.ts";
-import { commandText, withTypedCommand } from "../../present/task-name.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 
 /** The variables that `run --here` sends. @throws ENVIRONMENT_INVALID */
@@ -78,13 +83,14 @@ function ownUmask(): number {
 }
 
 /** Lets an account's command set the umask itself, because `--cwd` sends no `callerVariable`. */
-export async function withOwnUmask(client: Client, line: string): Promise<string> {
+export async function withOwnUmask(client: Client, variables: Environment): Promise<Environment> {
   const umask = ownUmask();
-  if (umask === usualUmask || interpreterOf(line)) return line;
+  const script = variables[scriptVariable] ?? "";
+  if (umask === usualUmask || interpreterOf(script)) return variables;
   const caller = await client.whoami();
-  if (caller.account === undefined) return line;
-  const typed = commandText("bash_task", { DEFAULT_COMMAND: line });
-  return withTypedCommand(`umask 0${umask.toString(8)}; ${line}`, typed);
+  if (caller.account === undefined) return variables;
+  const typed = variables[typedVariable] ?? script;
+  return commandVariables(`umask 0${umask.toString(8)}; ${script}`, typed);
 }
 
 /** dash drops exported functions, so `bin/blanket` passes on the environment that it was given. */

@@ -1,7 +1,6 @@
 import type { NewTask } from "../../client/submit.ts";
 import { readSecrets } from "../../client/task-secrets.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { shellWord } from "../../present/shell-word.ts";
 import { readEnvFiles } from "./env-file.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
 import { invalidFlag, readList } from "./read-flag.ts";
@@ -128,19 +127,4 @@ function readJsonObject(word: string): object {
       cause,
     );
   }
-}
-
-/**
- * Quotes arguments so that a shell splits the result into the same arguments. A single argument is
- * already a shell command line: `blanket run 'make && make test'`.
- */
-export function shellLine(words: readonly string[]): string {
-  const [only] = words;
-  if (words.length === 1 && only !== undefined) return only;
-  if (only?.startsWith("#!")) {
-    const message =
-      "a #! script must be one quoted word, and takes no arguments; pass values with -e NAME=VALUE.";
-    throw new BlanketError("COMMAND_INVALID", message);
-  }
-  return words.map(shellWord).join(" ");
 }

@@ -1,12 +1,13 @@
 import type { NewTask } from "../../client/submit.ts";
 import { describeComments, isComment, runsItemAsCommand } from "../../core/group/command-list.ts";
 import { inlineItems, numbered, parseRanges, plainItem } from "../../core/group/inline-items.ts";
+import { shellLineWithItem, typedLine } from "../../core/group/item-placeholder.ts";
 import type { Items } from "../../core/group/items.ts";
 import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";
 import { print, say } from "../terminal/terminal.ts";
 import type { EachFile } from "./each-file.ts";
-import { shellLineFor, shellLineWithItem, typedLine } from "./item-placeholder.ts";
+import { shellLineFor } from "./member-command.ts";
 import { checkItemFiles } from "./upload-items.ts";
 
 const commandsShownMax = 10;

@@ -1,5 +1,6 @@
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { sleepsAdvice } from "../../core/register/no-quorum.ts";
+import { shellLine } from "../../core/shell-word.ts";
 import { causeOf } from "../../core/task/cause-of.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -7,7 +8,6 @@ import { harmless } from "../../present/harmless.ts";
 import { describePlace } from "../../present/owners.ts";
 import { isAsleep } from "../../present/sleep.ts";
 import { age } from "../../present/times.ts";
-import { shellLine } from "../flags/task-flags.ts";
 import { renderHolders } from "../pools/render.ts";
 import { memoryHint } from "./failure-hint.ts";
 import { renderKeptRoom } from "./kept-room.ts";

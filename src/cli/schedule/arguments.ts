@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
+import { shellLine } from "../../core/shell-word.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { usage } from "../flags/read-flag.ts";
-import { shellLine } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { isLocalFile } from "../present/missing-files.ts";
 import { hasTypeExtension, localCommand } from "../type-file/names.ts";

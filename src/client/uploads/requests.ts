@@ -1,5 +1,6 @@
 import type { SubmissionPreview } from "../../core/group/view.ts";
 import { ignoresDirectives, jobScriptVariable } from "../../core/job-script/variables.ts";
+import { shellLine } from "../../core/shell-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { apiOf } from "../api/call.ts";
 import type { LongCall } from "../api/long-calls.ts";
@@ -160,7 +161,10 @@ export function uploadRequests(run: LongCall): UploadRequests {
 
 /** Adds the text of the job script that the command runs, if that is a local file. */
 export async function withLocalScript<
-  T extends Pick<NewTask, "environment" | "jobScript"> & { type: string; cwd?: string | null },
+  T extends Pick<NewTask, "command" | "environment" | "jobScript"> & {
+    type: string;
+    cwd?: string | null;
+  },
 >(task: T, files: Files = []): Promise<T> {
   const command = task.type === "bash_task" ? commandOf(task) : undefined;
   if (command === undefined || task.jobScript !== undefined) return task;
@@ -171,8 +175,9 @@ export async function withLocalScript<
   return jobScript === undefined ? task : { ...task, jobScript };
 }
 
-function commandOf({ environment }: Pick<NewTask, "environment">): string | undefined {
-  const command = environment?.["DEFAULT_COMMAND"];
+function commandOf(task: Pick<NewTask, "command" | "environment">): string | undefined {
+  const command = task.command ?? task.environment?.["DEFAULT_COMMAND"];
+  if (Array.isArray(command)) return shellLine(command.map(String));
   return typeof command === "string" ? command : undefined;
 }
 

@@ -15,6 +15,7 @@ import { environmentError, readEnvironment } from "../../core/task-type/environm
 import { SubmitBody } from "../routes/submit.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
+import { parseCommand } from "./command-field.ts";
 import { parseArray, parseDependencies } from "./group-fields.ts";
 import { parseTaskSecrets } from "./task-secrets.ts";
 import { parseUserFields, type UserFieldsBody } from "./user-fields.ts";
@@ -36,11 +37,12 @@ const shape = Compile(SubmitBody);
 export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmission {
   const { array, others } = splitArray(body);
   const given = relaxChoices(SubmitBody, others);
-  const environment = environmentOf(given);
+  const variables = environmentOf(given);
   const secrets = parseTaskSecrets(given);
   if (!shape.Check(given)) throw shapeError(given);
   const { type } = given;
   checkType(type);
+  const { environment, command } = parseCommand(given, variables, array !== undefined);
   const key = parseKey(given.key, headerKey);
   const script = jobScriptOf(given, environment);
   const fields = script ? fieldsBesideScript(given) : parseUserFields(given);
@@ -58,6 +60,7 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
   const submission = {
     type,
     environment,
+    ...(command && { command }),
     ...secrets,
     tags: parseTags(given.tags),
     ...(key === undefined ? {} : { key }),

@@ -19,6 +19,13 @@ export const SubmitBody = Type.Object(
         "The name of a task type, or `./NAME.toml` to run the upload `.blanket/type.toml`.",
       examples: ["bash_task"],
     }),
+    command: Type.Optional(
+      Type.Union([Type.String(), Type.Array(Type.String())], {
+        description:
+          "For a `bash_task`: a command line, or a program and its arguments, as for `blanket run`. In an array, `{}` is the item and `{NAME}` a column. It sets the variable `DEFAULT_COMMAND`.",
+        examples: ["make test"],
+      }),
+    ),
     environment: Type.Optional(
       Type.Record(Type.String(), Scalar, {
         description:
@@ -64,9 +71,7 @@ export const SubmitBody = Type.Object(
   {
     additionalProperties: false,
     title: "NewTask",
-    examples: [
-      { type: "bash_task", environment: { DEFAULT_COMMAND: "make test" }, key: exampleKey },
-    ],
+    examples: [{ type: "bash_task", command: "make test", key: exampleKey }],
   },
 );
 

@@ -145,7 +145,7 @@ export function unfilledPlaceholder(line: string, columns: Columns): string | un
       meaning.kind === "item" && !meaning.isInCode && (place === "word" || place === "double");
     if (meaning.kind !== "column" && (!isItem || offset > fillsOwn)) continue;
     const name = meaning.kind === "column" ? meaning.column : "BLANKET_ITEM";
-    return `has ${form}, which only \`blanket run\` fills in; write "$${name}", or ${asText(braces)} to pass it on as text`;
+    return `has ${form}, which only \`blanket run\` and the field command fill in; write "$${name}", or ${asText(braces)} to pass it on as text`;
   }
   return undefined;
 }

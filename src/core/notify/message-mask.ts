@@ -3,6 +3,7 @@
 
 import { limits } from "../limits.ts";
 import { formsToMask, maskText } from "../log/masker.ts";
+import { scriptVariable, typedVariable } from "../task-type/command-variables.ts";
 import type { Call } from "../task-type/command-words.ts";
 import { hiddenValues, masked, maskValue } from "../task-type/mask.ts";
 import { oneLine, plainLog } from "./message.ts";
@@ -40,7 +41,7 @@ function isShort(value: string): boolean {
 }
 
 /** `env` prints the command of `blanket run`. */
-const commandSetting = "DEFAULT_COMMAND=";
+const commandSettings = [`${scriptVariable}=`, `${typedVariable}=`];
 const chunk = /[^\s'"`]+/g;
 const atom = /[\p{L}\p{N}_.-]+/gu;
 
@@ -65,7 +66,8 @@ export function createMessageMask({ calls, variables, sealed, secrets }: Sensiti
   }
 
   function maskLine(line: string): string {
-    if (line.startsWith(commandSetting)) return commandSetting + masked;
+    const setting = commandSettings.find((start) => line.startsWith(start));
+    if (setting !== undefined) return setting + masked;
     const [trace, traced = ""] = /^\++ (?:\S*\/)?(\S+)/.exec(line) ?? [];
     if (trace !== undefined && programs.has(traced))
       return trace === line ? line : `${trace} ${masked}`;

@@ -12,6 +12,8 @@ import type { UserFields } from "./user-fields.ts";
 export interface Submission extends Partial<UserFields>, Requirements {
   readonly type: string;
   readonly environment: Readonly<Record<string, string>>;
+  /** An array's command, until its items are read and its placeholders can be filled in. */
+  readonly command?: readonly string[];
   /** The caller's own variables, in plain text. They must never be stored like this. */
   readonly sealedEnvironment?: Readonly<Record<string, string>>;
   /** The caller's secrets, in plain text. Sealed uploads take their place before any check. */
@@ -50,7 +52,7 @@ export type QueuedSubmission = Submission & {
 /** The part of a submission that is checked against its task type. */
 export type PlainSubmission = Omit<
   Submission,
-  "after" | "array" | "inherits" | "sealedEnvironment" | "secrets"
+  "after" | "array" | "command" | "inherits" | "sealedEnvironment" | "secrets"
 >;
 
 /** How a submission that is part of a group, or waits for other tasks, is checked. */

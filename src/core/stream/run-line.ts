@@ -15,7 +15,11 @@ type Flag = readonly [name: string, value: string | number | undefined];
  * Undefined if `blanket run` cannot have made the task.
  */
 export function runLine(spec: TaskSpec, typeTags: readonly string[] = []): string | undefined {
-  const { DEFAULT_COMMAND: command, ...variables } = maskSecrets(spec.environment);
+  const {
+    DEFAULT_COMMAND: command,
+    BLANKET_COMMAND: _typed,
+    ...variables
+  } = maskSecrets(spec.environment);
   if (spec.type !== "bash_task" || command === undefined) return undefined;
   const { here, tty, cwd, files } = spec;
   const tags = userTags(spec.tags).filter((tag) => !typeTags.includes(tag));

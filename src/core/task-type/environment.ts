@@ -1,6 +1,7 @@
 import { didYouMean } from "../did-you-mean.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
+import { scriptVariable, typedVariable } from "./command-variables.ts";
 import type { TaskType } from "./task-type.ts";
 import { renderTemplate, templateNames } from "./template.ts";
 import { isVariableName, kindFault, nameAdvice, scalarText } from "./variable.ts";
@@ -162,7 +163,7 @@ export function undeclaredVariables(
 ): readonly EnvironmentProblem[] {
   const declared = type.variables.map(({ name }) => name);
   return names
-    .filter((name) => !declared.includes(name))
+    .filter((name) => !declared.includes(name === typedVariable ? scriptVariable : name))
     .map((name) => {
       const close = didYouMean(name, declared);
       const advice =

@@ -1,4 +1,5 @@
 import { isTable } from "../input/is-table.ts";
+import { scriptVariable, typedVariable } from "./command-variables.ts";
 
 type Environment = Readonly<Record<string, string>>;
 
@@ -62,7 +63,7 @@ export function maskDerived(environment: Environment, isStep: boolean): Masked {
   }
   const long = values.filter(({ length }) => length >= derivedCharactersMin);
   for (const [name, value] of long.length === 0 ? [] : Object.entries(variables)) {
-    const isDerived = isStep || name.startsWith("BLANKET_");
+    const isDerived = isStep || (name.startsWith("BLANKET_") && name !== typedVariable);
     if (isDerived && long.some((one) => value.includes(one))) variables[name] = masked;
   }
   long.sort((a, b) => b.length - a.length);
@@ -94,12 +95,9 @@ export function addressPasswords(value: string): readonly string[] {
   );
 }
 
-/** The variable in which `blanket run` stores its command. A command is shown as it is. */
-const commandVariable = "DEFAULT_COMMAND";
-
-/** One variable's value as it may be shown. */
+/** One variable's value as it may be shown. A command is shown as it is. */
 export function maskValue(name: string, value: string): string {
-  if (name === commandVariable) return value;
+  if (name === scriptVariable || name === typedVariable) return value;
   return isSecretName(name) ? masked : value.replace(addressPassword, `$1${masked}@`);
 }
 
@@ -157,14 +155,14 @@ function maskHook(table: unknown): unknown {
   return isName && isTable(shown) ? { ...shown, secret } : shown;
 }
 
-const commandKeys = new Set(["command", "wait_for", commandVariable]);
+const commandKeys = new Set(["command", "wait_for", scriptVariable]);
 
 function maskTable(table: Table): Table {
   const { name } = table;
   const declaresSecret = typeof name === "string" && isSecretName(name);
   return Object.fromEntries(
     Object.entries(table).map(([key, value]) => {
-      const isCommand = commandKeys.has(key) || (key === "value" && name === commandVariable);
+      const isCommand = commandKeys.has(key) || (key === "value" && name === scriptVariable);
       if (isCommand && typeof value === "string") return [key, value];
       const isValue = declaresSecret && !["name", "description", "type", "command"].includes(key);
       return [key, isValue || isSecretName(key) ? masked : maskAny(value)];

@@ -78,9 +78,6 @@ export function hidesShebang(choice: ExecutorChoice, script: string): boolean {
 /** The command of `bash_task`, whose script is in a variable. */
 export const evalCommand = 'eval "$DEFAULT_COMMAND"';
 
-/** Starts a first line that has the command as it was typed. */
-export const typedComment = "# blanket run: ";
-
 /** The text whose first line counts. */
 export function scriptOf(command: string, variables: Readonly<Record<string, string>>): string {
   return command.trim() === evalCommand ? (variables["DEFAULT_COMMAND"] ?? "") : command;

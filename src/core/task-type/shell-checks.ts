@@ -1,9 +1,10 @@
 // A script runs as in the user's own bash, but succeeds only if none of its commands failed
 // unchecked, and its background jobs have ended. @see docs/shell.md
 
+import { commandInComment } from "../older-data/typed-comment.ts";
 import { isJoining, type PlacedCall, type SplitScript, splitScript } from "./command-words.ts";
 import type { Environment } from "./environment.ts";
-import { hasShebang, scriptOf, typedComment } from "./shebang.ts";
+import { hasShebang, scriptOf } from "./shebang.ts";
 import { isSimpleJob, killsOf } from "./shell-kills.ts";
 import { evalOfVariable, withProbes } from "./shell-probes.ts";
 import { scanShell } from "./shell-scan.ts";
@@ -124,7 +125,7 @@ function traitsOf(scripts: readonly SplitScript[], isOwnVerdict: boolean): Scrip
     hasCalls,
     piped: [...text.matchAll(wordAfterPipe)].map(([, word = ""]) => word),
     started: calls.filter(isSimpleJob).map(({ first }) => first),
-    linesBefore: scripts[0]?.text.startsWith(typedComment) ? 1 : 0,
+    linesBefore: commandInComment(scripts[0]?.text ?? "") === undefined ? 0 : 1,
   };
 }
 

@@ -2,8 +2,8 @@
 // no trap. @see docs/decisions/0031-shell-verdict.md
 
 import { limits } from "../limits.ts";
+import { commandInComment } from "../older-data/typed-comment.ts";
 import type { PlacedCall, SplitScript } from "./command-words.ts";
-import { typedComment } from "./shebang.ts";
 import { outlineOf, type Span } from "./shell-outline.ts";
 import { scanShell } from "./shell-scan.ts";
 import type { ScriptTraits } from "./shell-traps.ts";
@@ -146,7 +146,7 @@ const strictness = /\b(?:failglob|readonly|(?:declare|typeset) -\w*[ir])/;
  */
 function expansionProbes(script: string, commands: readonly Span[], hasCalls: boolean): Probe[] {
   const mayAllFail = hasCalls || strictness.test(script);
-  let line = script.startsWith(typedComment) ? 0 : 1;
+  let line = commandInComment(script) === undefined ? 1 : 0;
   return commands.flatMap(({ start, end }, n) => {
     line += script.slice(commands[n - 1]?.start ?? 0, start).split("\n").length - 1;
     const command = script.slice(start, end);

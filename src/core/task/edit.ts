@@ -28,6 +28,7 @@ import {
   featuresOfFields,
   groupFields,
 } from "../spec/user-fields.ts";
+import { withTitleKeptTrue } from "../task-type/command-variables.ts";
 
 /**
  * Changes to an unclaimed task. An absent field is left unchanged and null clears it. Times are in
@@ -132,7 +133,7 @@ function changedEnvironment(
   before: TaskSpec["environment"],
   given: NonNullable<TaskEdit["environment"]>,
 ): TaskSpec["environment"] {
-  const entries = Object.entries({ ...before, ...given });
+  const entries = Object.entries({ ...before, ...withTitleKeptTrue(before, given) });
   return Object.fromEntries(
     entries.flatMap(([name, value]) => (value === null ? [] : [[name, value]])),
   );

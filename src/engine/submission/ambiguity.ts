@@ -64,14 +64,14 @@ function assertUsesLists({ name: step, uses, work }: Step, set: readonly string[
 /** `items` are set if they have variables, and `table` if they are in one. @throws FIELD_INVALID */
 export function assertArrayIsClear(
   { ports }: BlobDeps,
-  { array, environment }: Submission,
+  { array, command, environment }: Submission,
   spec: TaskSpec,
   { items, table }: { readonly items?: Items; readonly table?: ItemTable },
 ): void {
   const { type, document } = entryOfTask(ports, spec) ?? {};
   if (type === undefined) return;
   const columns = Object.keys(items?.count ? items.at(0).variables : {});
-  const unfilled = unfilledInType(type, columns, environment);
+  const unfilled = command ? undefined : unfilledInType(type, columns, environment);
   if (unfilled !== undefined) throw invalidArray(`the command ${unfilled}.`);
   const path = array && "path" in array.items ? array.items.path : "";
   if (table === undefined || path.startsWith(checkedItemsName)) return;

@@ -8,6 +8,7 @@ import {
   takesCommandLines,
   withoutComments,
 } from "../../core/group/command-list.ts";
+import { fillCommand } from "../../core/group/fill-command.ts";
 import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
 import { type ItemTable, readTable } from "../../core/group/item-table.ts";
@@ -22,13 +23,18 @@ import { whyWaiting } from "../../core/placement/why.ts";
 import { withPerson } from "../../core/rights/rights.ts";
 import type { ArrayRequest, ArraySpec } from "../../core/spec/array.ts";
 import { type Dependency, type DependencyRequest, inputNames } from "../../core/spec/dependency.ts";
-import { formatFileList, type FileReference } from "../../core/spec/file-reference.ts";
+import {
+  formatFileList,
+  type FileReference,
+  secretNamesOf,
+} from "../../core/spec/file-reference.ts";
 import { assertNoGroupFile, itemsPath } from "../../core/spec/group-files.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/spec/spec.ts";
 import type { CheckContext, PlainSubmission, Submission } from "../../core/spec/submission.ts";
 import { isSubmittedType, stemOf } from "../../core/spec/submitted-file.ts";
+import { scriptVariable } from "../../core/task-type/command-variables.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
@@ -92,31 +98,32 @@ const itemsCheckedMax = 10_000;
  */
 export async function linkedSpec(
   deps: LinkedSpecDeps,
-  submission: Submission,
+  given: Submission,
   submittedBy: string,
   caller: Caller,
 ): Promise<LinkedSpec> {
   const { owner, person } = caller;
-  const { after: wanted = [], array, key, environment } = submission;
+  const { after: wanted = [], array, key } = given;
   const context = contextOf(caller);
   if (wanted.length === 0 && array === undefined) {
-    const plain = await checkedSpec(deps, submission, submittedBy, context);
-    return { spec: checkedGroup(submission, plain), warnings: [] };
+    const plain = await checkedSpec(deps, given, submittedBy, context);
+    return { spec: checkedGroup(given, plain), warnings: [] };
   }
   const after = await findDependencies(deps, wanted, submitterNames(owner, submittedBy));
-  const source = array && (await readSource(deps, array, submission.files));
+  const source = array && (await readSource(deps, array, given.files));
+  const submission = withCommandFilled(given, source);
   const deferred = [...after.map(({ name }) => variablePrefix(name)), ...deferredIn(source)];
   const checked = await checkedSpec(deps, firstMember(submission, source), submittedBy, {
     deferred,
     ...context,
   });
   checkItems(deps, submission, source?.items);
-  if (source) assertArrayIsClear(deps, submission, checked, source);
+  if (source) assertArrayIsClear(deps, given, checked, source);
   const kept = source && (await dropComments(deps, source, checked));
   const spec: TaskSpec = {
     ...checked,
-    environment,
-    ...(key !== undefined && { givenHash: givenHash(deps.ports.hash, submission) }),
+    environment: submission.environment,
+    ...(key !== undefined && { givenHash: givenHash(deps.ports.hash, given) }),
     ...(after.length > 0 && { after }),
     ...(array && kept && (await arrayFields(deps, array, kept, withPerson(checked, person)))),
   };
@@ -126,6 +133,23 @@ export async function linkedSpec(
     spec: checkedGroup(submission, withRequirements(spec, featuresOf(spec))),
     warnings: commentWarnings(source, kept),
   };
+}
+
+function withCommandFilled({ command, ...task }: Submission, source?: Source): Submission {
+  if (command === undefined || source === undefined) return task;
+  const { stored, table } = source;
+  const { [scriptVariable]: _unfilled, ...environment } = task.environment;
+  const { variables } = fillCommand(command, {
+    ...task,
+    environment,
+    header: table ?? {
+      columns: stored.kind === "matrix" ? stored.axes.map(({ name }) => name) : [],
+    },
+    isNumeric: stored.kind === "range",
+    wording: "fields",
+    otherVariables: secretNamesOf(task),
+  });
+  return { ...task, environment: { ...environment, ...variables } };
 }
 
 function contextOf({ person, isSealed, stays }: Caller): CheckContext {

@@ -115,8 +115,8 @@ describe("every field that REST takes has a flag", () => {
     // So do -i, --here and -d, in test/e2e/streams. The others have the next tests.
     others.push("interactive", "here", "sealedEnvironment", "tty", "ports", "checkpointPaths");
     others.push("data");
-    // It comes from a file, and job-scripts.test.ts has its tests.
-    others.push("jobScript");
+    // The command is an argument. A job script comes from a file, and has its own tests.
+    others.push("command", "jobScript");
     for (const { properties } of [SubmitBody, EditBody]) {
       const names = Object.keys(properties).filter((name) => !others.includes(name));
       expect(names.toSorted()).toEqual(Object.keys(fields).toSorted());

@@ -91,6 +91,7 @@ it("has each option of a submission and of an edit, in one section", () => {
       "key",
       "sealedEnvironment",
       "secrets",
+      "command",
       "jobScript",
       ...attached,
     ),

@@ -87,12 +87,21 @@ class Client(Session):
         gitignore: bool | None = None,
         **options: Unpack[TaskOptions],
     ) -> Task:
-        """Submits a bash command line, or a program and its arguments. Options are as for `submit`."""
-        line = command if isinstance(command, str) else shlex.join(map(word_of, command))
+        """Submits a bash command line, or a program and its arguments. Options are as for `submit`.
+
+        In an array, `{}` is the item and `{NAME}` a column, as for `blanket run`.
+        """
+        words = [command] if isinstance(command, str) else [word_of(word) for word in command]
+        line = command if isinstance(command, str) else shlex.join(words)
         if not line.strip():
             raise ValueError("the command is empty")
-        options["env"] = {**(options.get("env") or {}), "DEFAULT_COMMAND": line}
-        return self.submit("bash_task", files=files, gitignore=gitignore, **options)
+        if options.get("array") and "{" in line:
+            # The node fills in the placeholders. To it, a list of one word is a command line.
+            given: Json = {"command": line if len(words) == 1 else words}
+        else:
+            given = {}
+            options["env"] = {**(options.get("env") or {}), "DEFAULT_COMMAND": line}
+        return self._submit_type("bash_task", options, files, gitignore, given, line)
 
     def submit(
         self,
@@ -110,14 +119,26 @@ class Client(Session):
         `secrets=["HF_TOKEN"]` passes that variable encrypted, and masks it in the task's logs.
         `gitignore=False` also sends the files that Git ignores.
         """
+        return self._submit_type(type, options, files, gitignore)
+
+    def _submit_type(
+        self,
+        type: LocalPath,
+        options: TaskOptions,
+        files: Files,
+        gitignore: bool | None,
+        given: Json | None = None,
+        line: str | None = None,
+    ) -> Task:
+        """`given` are fields besides the options, and `line` is the command of `run`."""
         name, own = read_type_file(type) if is_path(type) else (str(type), [])
-        fields = with_caller(fields_of({"type": name, **options}))
+        fields = with_caller(fields_of({"type": name, **options})) | (given or {})
         started_at = time.time_ns() // 1_000_000
 
         def find_declared() -> Declared:
             return declared_paths(self.request, fields, read_keys(type) if own else None)
 
-        command = str((fields.get("environment") or {}).get("DEFAULT_COMMAND", ""))
+        command = line or str((fields.get("environment") or {}).get("DEFAULT_COMMAND", ""))
         sources = sources_of(files)
         fields = with_job_script(fields, command, sources)
         uploads = uploads_of(

@@ -70,6 +70,7 @@ const submitted = Type.Omit(Type.Omit(SubmitBody, ["interactive", "here"]), [
   "afterAny",
   "afterFailure",
   "array",
+  "command",
 ]);
 
 const Template = Type.Object(
@@ -102,7 +103,7 @@ const Template = Type.Object(
   },
   {
     description:
-      "The task of each run, as for `POST /task/`, without `key`, `notBefore`, `expires`, dependencies and `array`.",
+      "The task of each run, as for `POST /task/`, without `command`, `key`, `notBefore`, `expires`, dependencies and `array`.",
     examples: [{ type: "bash_task", environment: { DEFAULT_COMMAND: "make backup" } }],
   },
 );

@@ -13,10 +13,11 @@ import { describe, expect, test } from "vitest";
 import { readConnection } from "../../../../src/cli/connect/connection.ts";
 import { readFilter } from "../../../../src/cli/flags/filter.ts";
 import { screenFor } from "../../../../src/cli/flags/output-form.ts";
-import { readVariables, shellLine } from "../../../../src/cli/flags/task-flags.ts";
+import { readVariables } from "../../../../src/cli/flags/task-flags.ts";
 import { readStart } from "../../../../src/cli/flags/user-fields.ts";
 import { readPsOptions } from "../../../../src/cli/ps/ps.ts";
 import { readUpload } from "../../../../src/client/uploads/upload-word.ts";
+import { shellLine } from "../../../../src/core/shell-word.ts";
 
 describe("where a node is", () => {
   test("flags beat the environment, which beats the default", () => {

@@ -1,16 +1,17 @@
 import { expect, test } from "vitest";
 
 import { checkFormat, checkItems } from "../../../../src/cli/groups/check-items.ts";
-import { markColumns } from "../../../../src/cli/groups/column-placeholder.ts";
 import { readGroupFields, type GroupFlags } from "../../../../src/cli/groups/flags.ts";
-import { checkColumnUses, checkItemUse, habitWarnings } from "../../../../src/cli/groups/habits.ts";
+import { checkItemUse, habitWarnings } from "../../../../src/cli/groups/habits.ts";
 import { cancelledSentence } from "../../../../src/cli/present/sentence.ts";
 import { renderWhy } from "../../../../src/cli/present/why.ts";
 import { itemRow } from "../../../../src/client/files/download.ts";
 import { stepShapeProblems } from "../../../../src/contract/task-type/step-schema.ts";
+import { markColumns } from "../../../../src/core/group/column-placeholder.ts";
 import { formatOfPath, readItemFile } from "../../../../src/core/group/item-file.ts";
 import { readTable } from "../../../../src/core/group/item-table.ts";
 import { decodeItemText } from "../../../../src/core/group/item-text.ts";
+import { assertPlaceholdersWork } from "../../../../src/core/group/placeholder-mistakes.ts";
 import type { Why } from "../../../../src/core/placement/explanation.ts";
 import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
 import type { GroupView } from "../../../../src/core/task/group-view.ts";
@@ -22,7 +23,13 @@ function refused(flags: GroupFlags, command: string[], given: object = {}): stri
   try {
     habitWarnings(fields, flags, command);
     checkItemUse(markColumns(command, { columns: ["path", "Dst"] }), fields, flags);
-    checkColumnUses(fields, flags, command, { columns: ["path", "Dst"] });
+    if (fields.array)
+      assertPlaceholdersWork(
+        command,
+        { columns: ["path", "Dst"] },
+        { ...fields, cwd: flags.cwd },
+        "flags",
+      );
     return "";
   } catch (error) {
     expect(error).toMatchObject({ code: "COMMAND_INVALID" });

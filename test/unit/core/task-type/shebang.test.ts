@@ -9,11 +9,11 @@ import { tmpdir } from "node:os";
 import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
 
-import { shellLine } from "../../../../src/cli/flags/task-flags.ts";
-import { markColumns } from "../../../../src/cli/groups/column-placeholder.ts";
-import { shellLineWithItem } from "../../../../src/cli/groups/item-placeholder.ts";
 import { readCommand } from "../../../../src/contract/task-type/command.ts";
 import { parseTaskType } from "../../../../src/contract/task-type/file.ts";
+import { markColumns } from "../../../../src/core/group/column-placeholder.ts";
+import { shellLineWithItem } from "../../../../src/core/group/item-placeholder.ts";
+import { shellLine } from "../../../../src/core/shell-word.ts";
 import { evalCommand, withInterpreter } from "../../../../src/core/task-type/shebang.ts";
 import { planCommand } from "../../../../src/engine/execution/run-plan.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";

@@ -1,19 +1,14 @@
-import { posix } from "node:path";
-
-import { BlanketError } from "../../core/errors.ts";
-import { isScript, itemForms } from "../../core/group/braces.ts";
-import type { Item } from "../../core/group/items.ts";
-import { otherLanguageOf } from "../../core/task-type/shebang.ts";
-import { scanShell } from "../../core/task-type/shell-scan.ts";
-import type { Place } from "../../core/task-type/shell-state.ts";
-import { harmless } from "../../present/harmless.ts";
-import { shellWord } from "../../present/shell-word.ts";
+import { BlanketError } from "../errors.ts";
+import { shellWord } from "../shell-word.ts";
+import { otherLanguageOf } from "../task-type/shebang.ts";
+import { scanShell } from "../task-type/shell-scan.ts";
+import type { Place } from "../task-type/shell-state.ts";
+import { isScript, itemForms } from "./braces.ts";
 
 // `{}` becomes a reference to a variable and never the item's text, so an item cannot run as code.
 
-export const placeholder = new RegExp(`(${itemForms})`);
 /** Also matches a {@link columnMark}. */
-const fillable = new RegExp(String.raw`(${itemForms}|\{\0\w+\})`);
+export const fillable = new RegExp(String.raw`(${itemForms}|\{\0\w+\})`);
 
 /** POSIX, because the script of `sh -c` gets them too. */
 const expansions: Readonly<Record<string, string>> = {
@@ -40,6 +35,10 @@ export function columnMark(name: string): string {
 /** Stands for a `{}` that is text, such as that of `find -exec`. UTF-8 has no lone surrogates. */
 export const emptyBracesMark = "{\uD800}";
 
+export function itemFormsIn(text: string): readonly string[] {
+  return text.match(new RegExp(itemForms, "g")) ?? [];
+}
+
 function unmarked(line: string): string {
   return line.replaceAll(emptyBracesMark, "{}");
 }
@@ -63,36 +62,11 @@ export function shellLineWithItem(words: readonly string[], isNumeric: boolean):
   );
 }
 
-/** The command of one member with its values written out. For display only. */
-export function shellLineFor(words: readonly string[], item: Item, index: number): string {
-  const { text, variables } = item;
-  const name = text.slice(text.lastIndexOf("/") + 1);
-  const values: Readonly<Record<string, string>> = {
-    "{}": text,
-    "{.}": text.replace(/\.[^./]*$/, ""),
-    "{/}": name,
-    "{//}": posix.dirname(text),
-    "{/.}": name.replace(/\.[^.]*$/, ""),
-    "{#}": String(index),
-  };
-  const valueOf = (form: string) => values[form] ?? variables[form.slice(2, -1)] ?? "";
-  const fill: Fill = (form, place) => {
-    if (place === "single") return valueOf(form).replaceAll("'", `'\\''`);
-    if (place === "double") return valueOf(form).replaceAll(/["$`\\]/g, "\\$&");
-    return ["backslash", "dollar", "comment"].includes(place) ? form : shellWord(valueOf(form));
-  };
-  const shown = joinWords(
-    words,
-    (word) => shellWord(word.replaceAll(new RegExp(fillable, "g"), valueOf)),
-    (line) => (line.trim() === "{}" ? text : expandLine(line, fill)),
-  );
-  return words.some((word) => fillable.test(word)) ? shown : `${shown}  # ${harmless(text)}`;
-}
-
 /** Like `shellLine`, but leaves a placeholder without quotes, as it is usually typed. */
 export function typedLine(words: readonly string[]): string {
   if (words.length === 1) return unmarked(words.join(""));
-  const plain = /^(?:[\w@%+:,./=-]|\{+[\w./#%]*\}+)+$/;
+  // A shell would expand `{1..3}`.
+  const plain = /^(?:[\w@%+:,./=-]|\{+(?![^}]*\.\.)[\w./#%]*\}+)+$/;
   return words
     .map(unmarked)
     .map((word) => (plain.test(word) ? word : shellWord(word)))
@@ -100,9 +74,9 @@ export function typedLine(words: readonly string[]): string {
 }
 
 /** Returns the text for a placeholder. `before` is the line up to it. */
-type Fill = (form: string, place: Place, before: string) => string;
+export type Fill = (form: string, place: Place, before: string) => string;
 
-function joinWords(
+export function joinWords(
   words: readonly string[],
   ofWord: (word: string) => string,
   ofLine: (line: string) => string,
@@ -124,7 +98,7 @@ function expandWord(word: string): string {
     .join("");
 }
 
-function expandLine(line: string, fill: Fill): string {
+export function expandLine(line: string, fill: Fill): string {
   const pieces = line.split(fillable);
   const forms = pieces.filter((_piece, at) => at % 2 === 1);
   const [first = "", ...rest] = pieces.filter((_piece, at) => at % 2 === 0);
@@ -182,5 +156,6 @@ function unquotable(form: string, where: string): BlanketError {
   return new BlanketError(
     "COMMAND_INVALID",
     `${form} cannot be quoted safely ${where}; write ${written} there instead.`,
+    { field: "command" },
   );
 }

@@ -1,13 +1,8 @@
-import { BlanketError } from "../../core/errors.ts";
-import {
-  asText,
-  type Braces,
-  bracesIn,
-  columnFormsIn,
-  type Header,
-} from "../../core/group/braces.ts";
-import { shellWord } from "../../present/shell-word.ts";
+import { BlanketError } from "../errors.ts";
+import { shellWord } from "../shell-word.ts";
+import { asText, type Braces, bracesIn, columnFormsIn, type Header } from "./braces.ts";
 import { columnMark, emptyBracesMark, typedLine } from "./item-placeholder.ts";
+import type { Wording } from "./placeholder-mistakes.ts";
 
 /** A longer command is not repeated in an error. */
 const shownCharactersMax = 200;
@@ -16,12 +11,18 @@ const shownCharactersMax = 200;
  * Marks the columns in a command, and each `{}` that is not the item, for `shellLineWithItem`.
  * @throws COMMAND_INVALID if braces could be either a placeholder or text
  */
-export function markColumns(command: readonly string[], header: Header): readonly string[] {
+export function markColumns(
+  command: readonly string[],
+  header: Header,
+  wording: Wording = "flags",
+): readonly string[] {
   const found = bracesIn(command, header);
   for (const braces of found) {
     if (braces.meaning.kind !== "unclear") continue;
-    const message = `${braces.form} ${braces.meaning.problem}. ${howToKeep(braces, command, header)}`;
-    throw new BlanketError("COMMAND_INVALID", message, { placeholder: braces.form });
+    const advice = howToKeep(braces, command, header, wording);
+    const message = `${braces.form} ${braces.meaning.problem}. ${advice}`;
+    const details = { field: "command", placeholder: braces.form };
+    throw new BlanketError("COMMAND_INVALID", message, details);
   }
   assertUnsplit(command, header);
   return replaced(command, found, ({ form, meaning }) => {
@@ -30,7 +31,7 @@ export function markColumns(command: readonly string[], header: Header): readonl
   });
 }
 
-function replaced(
+export function replaced(
   command: readonly string[],
   found: readonly Braces[],
   textOf: (braces: Braces) => string,
@@ -44,12 +45,21 @@ function replaced(
   return words;
 }
 
-/** Gives the whole command, because the user's own shell would remove an escape outside quotes. */
-function howToKeep(first: Braces, command: readonly string[], header: Header): string {
+/** For the CLI it gives the whole command, because a shell would remove an escape outside quotes. */
+function howToKeep(
+  first: Braces,
+  command: readonly string[],
+  header: Header,
+  wording: Wording,
+): string {
   const words = first.place === undefined ? [typedLine(command)] : command;
   const unclear = bracesIn(words, header).filter(({ meaning }) => meaning.kind === "unclear");
   const spelling = asText(unclear.find(({ form }) => form === first.form) ?? first);
   if (spelling === undefined) return "To pass it on as text, rename the column.";
+  if (wording === "fields") {
+    const asLine = command.length > 1 ? "give the command as one string, and " : "";
+    return `To pass it on as text, ${asLine}write ${spelling}.`;
+  }
   const whole = replaced(words, unclear, (braces) => asText(braces) ?? braces.form)
     .map(shellWord)
     .join(" ");
@@ -66,5 +76,5 @@ function assertUnsplit(command: readonly string[], header: Header): void {
   );
   if (split === undefined) return;
   const message = `${split} is split into several arguments; write ${shellWord(split)}.`;
-  throw new BlanketError("COMMAND_INVALID", message, { placeholder: split });
+  throw new BlanketError("COMMAND_INVALID", message, { field: "command", placeholder: split });
 }
