@@ -50,7 +50,7 @@ export function memberGroups(
     ...(group.isExternal && { isExternal: true }),
     ...(member.keeperProblem ? { lacksKeeper: true } : {}),
   });
-  const slots = member.groups.map((group) => toGroup(group, vitals?.free));
+  const slots = member.groups.map((group) => markedIfPaused(toGroup(group, vitals?.free)));
   if (gpuSlots) slots.unshift({ ...toGroup(gpuSlots, vitals?.freeGpuSlots), isForGpus: true });
   const limited = (groups: readonly WorkerGroup[]) =>
     member.isShortOfSpace ? groups.map(withoutSpace) : groups;
@@ -64,7 +64,13 @@ export function memberGroups(
   return groupsWithDriver(node, limited([...slots, ...own]), drivers, needs);
 }
 
+/** A node drops a group with its last worker, unless it is that of the GPU slots. */
+export function markedIfPaused(group: WorkerGroup): WorkerGroup {
+  const isPaused = group.total === 0 && !group.lacksKeeper && !group.isForGpus;
+  return isPaused ? { ...group, isPaused } : group;
+}
+
 /** Every task writes at least its log to the node's disk, whichever worker runs it. */
 export function withoutSpace(group: WorkerGroup): WorkerGroup {
-  return { ...group, total: 0, free: 0, lacksSpace: true };
+  return { ...group, total: 0, free: 0, lacksSpace: true, isPaused: false };
 }

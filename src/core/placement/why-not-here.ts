@@ -29,6 +29,9 @@ export function whyNotHere(
     return describeClash(needs.type, typeFault.ownFile);
   if (typeFault !== undefined) return `lacks the secret ${typeFault.secrets.join(", ")}`;
   const working = groups.filter((group) => group.total > 0 && isOpenTo(group, needs));
+  const hasTags = (group: WorkerGroup) => missingTags(needs.tags, group.tags).length === 0;
+  if (!working.some(hasTags) && groups.some((group) => group.isPaused && hasTags(group)))
+    return "has paused its workers";
   if (working.length === 0) return whyNoWorkers(needs, groups);
   const lacks = working.map((group) => missingTags(needs.tags, group.tags));
   const fewest = lacks.reduce((least, each) => (each.length < least.length ? each : least));

@@ -28,6 +28,8 @@ export interface WorkerGroup extends WorkerKind, SlotKind {
   readonly lacksKeeper?: boolean;
   /** The node starts no task for lack of disk space, so `total` is 0. */
   readonly lacksSpace?: boolean;
+  /** All of the workers are paused, or finish a last task, so `total` is 0. */
+  readonly isPaused?: boolean;
   /** Why the driver of the task in question takes no tasks here, so that `total` is 0. */
   readonly driverProblem?: string;
   /** Why the node takes no task of the person in question. */
@@ -69,6 +71,8 @@ export function whyWaiting(
   if (refusing.length > 0) return notForPerson(refusing);
   const short = nodesOf(groups.filter((group) => group.lacksSpace && fits(needs, group)));
   if (short.length > 0) return shortOfSpace(short);
+  const paused = nodesOf(groups.filter((group) => group.isPaused && fits(needs, group)));
+  if (paused.length > 0) return workersPaused(paused);
   const driver = configuredDriver(needs);
   return driver === undefined ? whyUnable(needs, groups) : whyNoDriver(needs, driver, groups);
 }
@@ -236,6 +240,12 @@ function shortOfSpace(nodes: readonly string[]): string {
   return `${nodes.join(" and ")} ${nodes.length === 1 ? "is" : "are"} short of disk space (blanket doctor)`;
 }
 
+function workersPaused(nodes: readonly string[]): string {
+  const owners =
+    nodes.length > 3 ? `${nodes.length} nodes'` : nodes.map((node) => `${node}'s`).join(" and ");
+  return `${owners} workers are paused (blanket ls workers)`;
+}
+
 function cordoned(groups: readonly WorkerGroup[]): string {
   const nodes = nodesOf(groups);
   const are = nodes.length === 1 ? "it is" : "they are";
@@ -253,8 +263,8 @@ export function tagsToRun(
 ): readonly string[] | undefined {
   if (typeFault !== undefined) return undefined;
   const able = groups.filter(
-    ({ total, lacksType, lacksKeeper, lacksSpace }) =>
-      (total > 0 || lacksKeeper === true || lacksSpace === true) && lacksType !== true,
+    ({ total, lacksType, lacksKeeper, lacksSpace, isPaused }) =>
+      (total > 0 || lacksKeeper || lacksSpace || isPaused) && lacksType !== true,
   );
   if (able.some((group) => missingTags(needs.tags, group.tags).length === 0)) return undefined;
   const had = able.map((group) =>

@@ -1,7 +1,7 @@
 // How a node's workers are grouped, and how a group is described for placement.
 
 import type { SlotKind } from "../../core/placement/eligible.ts";
-import { withoutSpace } from "../../core/placement/node-groups.ts";
+import { markedIfPaused, withoutSpace } from "../../core/placement/node-groups.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { Ledger } from "../../core/resources/ledger.ts";
 import { roomOf } from "../../core/resources/room.ts";
@@ -58,5 +58,5 @@ export function summaryOf(
   let summary: WorkerGroup = slots;
   if (driver !== undefined) summary = { ...slots, driver, total: members.size };
   else if (node.keeperProblem !== undefined) summary = { ...slots, lacksKeeper: true };
-  return node.isShortOfSpace ? withoutSpace(summary) : summary;
+  return node.isShortOfSpace ? withoutSpace(summary) : markedIfPaused(summary);
 }
