@@ -11,7 +11,7 @@ export type { MembersView, StepRetryView, StepView } from "../core/group/view.ts
 export type { Finding, HealthReport } from "../core/health/finding.ts";
 export type { UsageHistoryView, UsageView } from "../core/task/usage-view.ts";
 export type { OpenCommandsView } from "../core/stream/commands.ts";
-export type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
+export type { CurrentStatsView, FailuresView, StatsQuery, StatsView } from "../core/stats/view.ts";
 export type { TaskTypeView } from "../core/task-type/type-view.ts";
 export type { TaskCause } from "../core/causes.ts";
 export type { TaskView } from "../core/task/task-view.ts";

@@ -11,7 +11,7 @@ import type {
   Removal,
   RemovalPreview,
 } from "../core/membership/removal.ts";
-import type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
+import type { CurrentStatsView, FailuresView, StatsQuery, StatsView } from "../core/stats/view.ts";
 import type { OpenCommandsView } from "../core/stream/commands.ts";
 import type { UsageHistoryView, UsageView } from "../core/task/usage-view.ts";
 import { type Api, apiOf, noTimeout } from "./api/call.ts";
@@ -56,6 +56,8 @@ export interface NodeRequests {
   stats(query?: StatsQuery): Promise<StatsView>;
   /** Counts the running, HELD and waiting tasks, and those that no live node can run. */
   currentStats(): Promise<CurrentStatsView>;
+  /** Counts the failures of the last day that nobody has retried. */
+  recentFailures(): Promise<FailuresView>;
   /** The GPUs of all nodes, with their current load, memory and users. */
   gpus(): Promise<GpusView>;
   /** The CPU and memory that running tasks use now. It takes full ids, and ignores other tasks. */
@@ -102,6 +104,7 @@ export function nodeRequests(http: Http): NodeRequests {
     config: () => api("GET /config/"),
     stats: ({ range = "hour", type } = {}) => api("GET /stats", { range, type }),
     gpus: () => api("GET /gpus"),
+    recentFailures: () => api("GET /stats/failures"),
     currentStats: () => api("GET /stats/current"),
     usage: (ids) => fetchUsage(api, ids),
     usageHistory: (id) => api("GET /task/:id/usage", { id }),

@@ -35,6 +35,8 @@ export interface TaskQuery {
   readonly retried?: boolean | undefined;
   /** Whether Blanket made the task by itself, as it does a cleanup. */
   readonly automatic?: boolean | undefined;
+  /** Whether the task is an array or a workflow run. */
+  readonly groups?: boolean | undefined;
   /** Lists only the newest successful run of each schedule. */
   readonly folded?: boolean | undefined;
   readonly limit?: number | undefined;

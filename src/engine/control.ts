@@ -64,7 +64,7 @@ export function createControl(services: FeatureServices, storeGuard: StoreGuard)
     ...scheduleApi,
     ...createPoolApi(services),
     ...createChannelApi(services),
-    ...createStatsApi(services),
+    ...createStatsApi({ ...services, listing }),
     ...createStatusApi(services),
   };
   return {

@@ -68,6 +68,7 @@ export const fakeStatus: NodeStatus = {
 export const fakeStats: StatsControl = {
   stats: createStatsHistory({ now: () => 1_800_000_000_000 }).read,
   gpus: async () => ({ gpus: [], nodes: [], missingNodes: [] }),
+  recentFailures: async () => ({ since: "2027-01-07T09:30:00.000Z", tasks: [], groups: [] }),
   currentStats: () => ({ running: 0, held: 0, waiting: 0, unrunnable: 0, queues: [] }),
   usage: () => Promise.resolve({ tasks: [], missingNodes: [] }),
 };

@@ -94,6 +94,7 @@ function parseDetails({
   label,
   retried,
   automatic,
+  groups,
   folded,
 }: Static<typeof listTasks.query>): TaskFilter {
   if (name === "") throw emptyParameter("name", "a name");
@@ -105,6 +106,7 @@ function parseDetails({
     ...(labels === undefined ? {} : { labels }),
     ...(retried === undefined ? {} : { retried }),
     ...(automatic === undefined ? {} : { automatic }),
+    ...(groups === undefined ? {} : { groups }),
     ...(folded && { folded }),
   };
 }

@@ -237,6 +237,12 @@ const Finding = Type.Object(
     command: Type.Union([Type.String({ examples: ["blanket why backup"] }), Type.Null()], {
       description: "A command that explains or fixes the problem.",
     }),
+    task: Type.Optional(Type.String({ description: "The id of the task that it is about." })),
+    filter: Type.Optional(
+      Type.Record(Type.String(), Type.String(), {
+        description: "The query of `GET /task/` that lists the tasks that it is about.",
+      }),
+    ),
   },
   { title: "Finding" },
 );

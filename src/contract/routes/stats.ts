@@ -227,6 +227,36 @@ export const showCurrentStats = {
   },
 } as const satisfies Route;
 
+export const showRecentFailures = {
+  method: "GET",
+  path: "/stats/failures",
+  scope: "read",
+  summary: "Count the failures of the last day that nobody has retried.",
+  answers: {
+    200: Type.Object(
+      {
+        since: Type.String({ examples: ["2027-01-07T09:30:00.000Z"] }),
+        tasks: Type.Array(
+          Type.Object({
+            schedule: Type.Union([Type.String({ examples: ["backup"] }), Type.Null()]),
+            count: Type.Integer({ examples: [2] }),
+            newest: Type.String({ examples: [exampleId] }),
+          }),
+          { description: "The failed tasks and groups, without members, by schedule." },
+        ),
+        groups: Type.Array(
+          Type.Object({
+            id: Type.String({ examples: [exampleId] }),
+            failed: Type.Integer({ examples: [7] }),
+          }),
+          { description: "The unfinished and the cancelled groups in which tasks have failed." },
+        ),
+      },
+      { title: "RecentFailures" },
+    ),
+  },
+} as const satisfies Route;
+
 const measured = (description: string, example: number) =>
   Type.Union([Type.Number(), Type.Null()], {
     description: `${description} Null if it was not measured.`,

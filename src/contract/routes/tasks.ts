@@ -73,6 +73,11 @@ export const sharedFilters = {
         "Only tasks that Blanket made by itself (true), or only the others (false). It makes cleanups, the runs for a schedule's ticks, and the tasks of channels and allocations.",
     }),
   ),
+  groups: Type.Optional(
+    Type.Boolean({
+      description: "Only arrays and workflow runs (true), or only the other tasks (false).",
+    }),
+  ),
   folded: Type.Optional(
     Type.Boolean({
       description: "Of each schedule's successful runs, only the newest. It has `foldedRuns`.",

@@ -86,6 +86,23 @@ export function arrayCounts(
   return { total, succeeded, failed, cancelled, skipped: left - waiting, running, waiting };
 }
 
+/**
+ * The failed steps, with each array's failed members in place of its step. Steps that have ended
+ * with `allow_failure` are left out.
+ */
+export function failedMembers(spec: TaskSpec, isOver: boolean, seen: StateOf): number {
+  if (spec.progress === undefined) return 0;
+  const stateOf = statesIn(spec, isOver, seen);
+  const progress = countEnds(spec.progress, stateOf);
+  let failed = 0;
+  for (const [step, code] of progress.steps.split("").entries()) {
+    if (code === stepCodes.excused) continue;
+    const members = arrayCounts(progress, step, stateOf)?.failed ?? 0;
+    failed += Math.max(members, code === stepCodes.failed ? 1 : 0);
+  }
+  return failed;
+}
+
 const countedAs: Readonly<Record<string, keyof typeof none>> = {
   [stepCodes.succeeded]: "succeeded",
   [stepCodes.failed]: "failed",

@@ -21,6 +21,7 @@ export const checks = [
   "fences",
   "slots",
   "tasks",
+  "failures",
   "pools",
   "schedules",
   "data",
@@ -44,6 +45,10 @@ export interface Finding {
   readonly text: string;
   /** It explains or fixes the problem. */
   readonly command: string | null;
+  /** The id of the task that it is about. */
+  readonly task?: string;
+  /** The query of `GET /task/` that lists the tasks that it is about. */
+  readonly filter?: Readonly<Record<string, string>>;
 }
 
 export interface HealthReport {

@@ -70,3 +70,17 @@ export interface CurrentStatsView {
   /** Those with a problem first, and then the longest. */
   readonly queues: readonly QueueView[];
 }
+
+/** The failures of the last day that nobody has retried. Each list has the newest first. */
+export interface FailuresView {
+  /** RFC 3339. */
+  readonly since: string;
+  /** The failed tasks outside groups, and the failed groups, by schedule. */
+  readonly tasks: readonly {
+    readonly schedule: string | null;
+    readonly count: number;
+    readonly newest: string;
+  }[];
+  /** The unfinished and the cancelled groups in which tasks have failed, at any depth. */
+  readonly groups: readonly { readonly id: string; readonly failed: number }[];
+}

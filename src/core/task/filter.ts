@@ -42,6 +42,8 @@ export interface TaskFilter {
   readonly step?: string;
   /** Includes the members of all groups, which are otherwise left out unless `parent` is set. */
   readonly members?: boolean;
+  /** Whether the task is an array or a workflow run. One that has ended needs a member to count. */
+  readonly groups?: boolean;
   /** Set by the engine: whether a member of `parent` still counts. */
   readonly counts?: (member: Membership) => boolean;
   /** Set by the engine: the runs that `parent` continues, whose members count as its own. */
@@ -108,7 +110,7 @@ export interface TaskSummary {
   readonly details: Pick<TaskRecord["decided"]["spec"], "name" | "labels" | "schedule"> | undefined;
 }
 
-/** Ignores `ids`, `states`, `nodes`, `owners`, `retried`, `automatic` and `search`. */
+/** Ignores `ids`, `states`, `nodes`, `owners`, `retried`, `automatic`, `groups` and `search`. */
 export function summaryMatches(task: TaskSummary, filter: TaskFilter): boolean {
   if (filter.types !== undefined && !filter.types.includes(task.type)) return false;
   if (filter.accounts?.includes(task.account) === false) return false;

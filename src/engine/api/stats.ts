@@ -4,12 +4,13 @@ import type { EnginePorts } from "../base/ports.ts";
 import { gatherHours } from "../hours/gather.ts";
 import type { HoursDeps } from "../hours/sync.ts";
 import type { CurrentStats } from "../stats/current.ts";
+import { type FailuresDeps, recentFailures } from "../stats/failures.ts";
 import { gatherGpus, type GpusDeps } from "../stats/gpus.ts";
 import type { StatsHistory } from "../stats/history.ts";
 import { sumOwners } from "../stats/owners.ts";
 import { gatherUsage, type UsageDeps } from "../stats/usage.ts";
 
-interface StatsApiDeps extends GpusDeps, UsageDeps, HoursDeps {
+interface StatsApiDeps extends FailuresDeps, GpusDeps, UsageDeps, HoursDeps {
   readonly ports: EnginePorts;
   readonly statsHistory: StatsHistory;
   readonly currentStats: CurrentStats;
@@ -20,6 +21,7 @@ export function createStatsApi(deps: StatsApiDeps): StatsControl {
   return {
     stats: statsHistory.read,
     currentStats,
+    recentFailures: () => recentFailures(deps),
     gpus: () => gatherGpus(deps),
     owners: () => sumOwners(deps.replica.rows, deps.ports.clock.now()),
     async hours(query) {

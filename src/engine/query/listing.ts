@@ -1,5 +1,6 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { isGroup } from "../../core/spec/kinds.ts";
 import {
   comparePositions,
   containsText,
@@ -215,10 +216,16 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
 function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (!summaryMatches(row, filter) || filter.hidden?.has(row.id)) return false;
   if (filter.automatic === !row.details?.isAutomatic) return false;
+  if (filter.groups !== undefined && isGroupRow(deps, row) !== filter.groups) return false;
   if (filter.step !== undefined && filter.step !== row.details?.member?.step) return false;
   if (filter.retried !== undefined && isRetried(deps, row, filter) !== filter.retried) return false;
   if (filter.owners?.includes(deps.replica.rows.ownerOf(row)) === false) return false;
   return nodeMatches(deps, row, filter) && stateMatches(deps, row, filter);
+}
+
+function isGroupRow({ replica }: ListingDeps, { id, finishedAt, record }: Row): boolean {
+  if (finishedAt > 0 || record === undefined) return replica.rows.membersOf(id).length > 0;
+  return isGroup(record.decided.spec);
 }
 
 /** Matches by name too: the node may have had another id when it ran the task. */

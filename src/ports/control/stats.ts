@@ -2,7 +2,12 @@ import type { OwnerView } from "../../core/access/owner.ts";
 import type { GpusView } from "../../core/gpu/view.ts";
 import type { HoursQuery, HoursView } from "../../core/hours/view.ts";
 import type { TaskId } from "../../core/ids.ts";
-import type { CurrentStatsView, StatsQuery, StatsView } from "../../core/stats/view.ts";
+import type {
+  CurrentStatsView,
+  FailuresView,
+  StatsQuery,
+  StatsView,
+} from "../../core/stats/view.ts";
 import type { UsageView } from "../../core/task/usage-view.ts";
 
 /** Statistics about the tasks of the whole cluster. */
@@ -10,6 +15,7 @@ export interface StatsControl {
   /** @throws QUERY_INVALID */
   stats(query: StatsQuery): StatsView;
   currentStats(): CurrentStatsView;
+  recentFailures(): Promise<FailuresView>;
   /** Asks the nodes that have GPUs. */
   gpus(): Promise<GpusView>;
   /** Sorted by name. */

@@ -60,13 +60,19 @@ function lackOf(type: TaskTypeView, node: string, tags: readonly string[]): stri
 /** Further schedules of one severity are only counted, because an outage can hold them all. */
 const schedulesNamedMax = 10;
 
-export function scheduleFindings(schedules: readonly ScheduleView[]): readonly Finding[] {
+/** `reasonOf` says why the last run of a schedule failed, if that is known. */
+export function scheduleFindings(
+  schedules: readonly ScheduleView[],
+  reasonOf?: (name: string) => string | undefined,
+): readonly Finding[] {
   if (schedules.length === 0) return [];
   // One outage usually holds them all, so the advice is given once.
   const firstHeld = schedules.find(({ state }) => state === "HELD");
   const findings = schedules.flatMap((schedule) => {
     const isRepeated = schedule.state === "HELD" && schedule !== firstHeld;
-    return scheduleFinding(schedule, isRepeated ? [] : schedule.advice) ?? [];
+    return (
+      scheduleFinding(schedule, reasonOf?.(schedule.name), isRepeated ? [] : schedule.advice) ?? []
+    );
   });
   const fine = `${counted(schedules.length, "schedule")}, none held or failing`;
   if (findings.length === 0) return [onCluster("ok", "schedules", fine)];
@@ -81,6 +87,7 @@ export function scheduleFindings(schedules: readonly ScheduleView[]): readonly F
 /** A failed run is never bad, because it need not be the cluster's fault. */
 function scheduleFinding(
   schedule: ScheduleView,
+  lastReason: string | undefined,
   advice: readonly string[] = [],
 ): Finding | undefined {
   const { name, state, reason, cause } = schedule;
@@ -98,7 +105,7 @@ function scheduleFinding(
   }
   const count = failedTicks(schedule);
   if (count === 0) return undefined;
-  const failed = `its last ${count === 1 ? "run" : `${count} runs`} failed`;
+  const failed = `its last ${count === 1 ? "run" : `${count} runs`} failed${lastReason ? `: ${lastReason}` : ""}`;
   const command = `blanket schedule show ${name}`;
   return state === "ACTIVE"
     ? finding("warning", "schedules", `the schedule ${name} is failing: ${failed}`, command)
@@ -142,7 +149,7 @@ export function restoreFindings(phase: "loading" | "paused" | undefined): readon
   return [
     phase === "loading"
       ? onCluster("warning", "tasks", incomplete)
-      : onCluster("note", "tasks", paused, "blanket restore --resume"),
+      : onCluster("warning", "tasks", paused, "blanket restore --resume"),
   ];
 }
 

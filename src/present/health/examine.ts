@@ -4,6 +4,7 @@ import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { GpusView } from "../../core/gpu/view.ts";
 import { checks, type Finding } from "../../core/health/finding.ts";
 import type { HookView } from "../../core/hook/hook.ts";
+import type { TaskId } from "../../core/ids.ts";
 import type { IsolationRisk } from "../../core/membership/isolation.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
@@ -36,11 +37,19 @@ import { isolationFindings } from "./isolation.ts";
 import { nodeFindings, peerFinding, stoppedFindings } from "./nodes.ts";
 import { type OwnFacts, ownFindings } from "./own-node.ts";
 import { recordFindings } from "./records.ts";
-import { onlyVoterFindings, quorumFindings, sleepFindings } from "./sleep.ts";
+import { majorityFindings, onlyVoterFindings, quorumFindings, sleepFindings } from "./sleep.ts";
 import { wakeFindings } from "./wake.ts";
+import {
+  failureFindings,
+  heldFindings,
+  lastReason,
+  queueFindings,
+  troubledIds,
+  type WorkFacts,
+} from "./work.ts";
 
 /** One node's view of itself and its cluster. It may be unable to give the optional parts. */
-export interface Facts extends OwnFacts {
+export interface Facts extends OwnFacts, WorkFacts {
   readonly nodes: readonly NodeView[];
   readonly types: readonly TaskTypeView[];
   readonly quorums?: RemovalPreview | undefined;
@@ -94,13 +103,17 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...(status.isolation?.state === "isolated"
       ? personImageFindings([own ?? [], live].flat())
       : []),
+    ...heldFindings(status.tasks.HELD ?? 0, facts),
+    ...queueFindings(facts),
+    ...failureFindings(facts),
     ...approvalFindings(facts.runs ?? []),
     ...pools.flatMap((pool) => poolFindings(pool, isStranded)),
-    ...scheduleFindings(schedules),
+    ...scheduleFindings(schedules, (name) => lastReason(facts, name)),
     ...dataSetFindings(facts.dataSets),
     ...channels.flatMap(channelFindings),
     ...channels.flatMap((channel) => ownerMailFindings(channel, status.isolation !== undefined)),
     ...(quorums ? voteFindings(quorums, nodes) : []),
+    ...majorityFindings(nodes),
     ...sleepFindings(facts.nodes, now),
     ...onlyVoterFindings(nodes, schedules),
   ];
@@ -168,9 +181,12 @@ interface Source {
   readonly gpus: Read<"gpus">;
   readonly hooks: Read<"hooks">;
   readonly isolationRisks: Read<"risks">;
+  readonly currentStats: Read<"current">;
+  readonly recentFailures: Read<"failures">;
   readonly tasks: (filter: {
+    ids?: readonly TaskId[];
     types?: readonly string[];
-    states: readonly TaskState[];
+    states?: readonly TaskState[];
     members?: boolean;
   }) => Promise<readonly TaskView[]>;
 }
@@ -202,7 +218,20 @@ export async function readFacts(source: Source): Promise<Facts> {
       undefinedIf("SCOPE_EXCEEDED", "CALLER_FOREIGN"),
     ));
   const facts = { version, status, config, nodes, types, quorums, schedules, channels, pools };
-  return { url: source.url, ...facts, hooks, gpus, dataSets, runs, unstarted, risks };
+  const work = await readWork(source, status);
+  return { url: source.url, ...facts, ...work, hooks, gpus, dataSets, runs, unstarted, risks };
+}
+
+async function readWork(source: Source, { tasks }: Facts["status"]): Promise<WorkFacts> {
+  const [current, failures] = await Promise.all([
+    ifAvailable(source.currentStats),
+    ifAvailable(source.recentFailures),
+  ]);
+  const ids = troubledIds(failures) as readonly TaskId[];
+  const failed = ids.length > 0 ? await ifAvailable(() => source.tasks({ ids })) : [];
+  const filter = { states: ["HELD"], members: true } as const;
+  const held = tasks.HELD ? await ifAvailable(() => source.tasks(filter)) : [];
+  return { current, failures, troubled: [...(failed ?? []), ...(held ?? [])] };
 }
 
 /** The node may be too old for a request, or still loading its store, which its status says. */

@@ -87,7 +87,7 @@ export function stoppedFindings(node: NodeView, now: number): readonly Finding[]
   const { name, state, temporary, leaving, lastSeenAt } = node;
   if (state !== "left" || isAsleep(node) || temporary || leaving) return [];
   const text = `${name}: shut down, last seen ${age(lastSeenAt, now)} ago; it runs no tasks until you start it again`;
-  return [findingOn("node", name)("note", "peers", text)];
+  return [findingOn("node", name)("warning", "peers", text)];
 }
 
 export function keeperFinding(name: string, problem: string): Finding {

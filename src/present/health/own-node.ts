@@ -80,7 +80,6 @@ export function ownFindings(facts: OwnFacts, view?: NodeView): readonly Finding[
     logoutRule,
     confinementRule,
     timeoutMaxRule,
-    heldRule,
     historyRule,
   ];
   return [
@@ -101,14 +100,6 @@ function processRule({ version, status }: OwnFacts, finding: Build): readonly Fi
       .filter((text) => !shownElsewhere.includes(text))
       .map((text) => finding("bad", "node", `${status.node} is degraded: ${text}`)),
   ];
-}
-
-/** A task can be held although no node is at fault, for example if its node was stopped cleanly. */
-function heldRule({ status }: OwnFacts): readonly Finding[] {
-  const { HELD: count = 0 } = status.tasks;
-  const text = `${counted(count, "task")} ${count === 1 ? "is" : "are"} held`;
-  const command = "blanket ps --states HELD";
-  return count === 0 ? [] : [findingOn("cluster")("warning", "tasks", text, command)];
 }
 
 function keeperRule({ status: { node, runner } }: OwnFacts, finding: Build): Finding {

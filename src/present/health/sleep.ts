@@ -38,7 +38,18 @@ export function onlyVoterFindings(
 /** Says how many machines must be on. */
 export function quorumFindings(nodes: readonly NodeView[]): readonly Finding[] {
   const text = quorumText(nodes);
-  const areAllOn = nodes.filter(staysOn).every(({ state }) => state === "alive");
   if (text === undefined) return [];
+  const areAllOn = nodes.filter(staysOn).every(({ state }) => state === "alive");
   return [onCluster(areAllOn ? "ok" : "note", "votes", `${text}; ${sleepAdvice}`)];
+}
+
+/** Each record has three voters, so it can lack a majority once any two of them are off. */
+export function majorityFindings(nodes: readonly NodeView[]): readonly Finding[] {
+  const voters = nodes.filter(staysOn);
+  const off = voters.filter(({ state }) => state === "left" || state === "dead");
+  if (voters.length < 3 || off.length < 2) return [];
+  const isMinority = 2 * off.length >= voters.length;
+  const effect = isMinority ? "the cluster has no majority" : "some records may have no majority";
+  const text = `${effect}: ${off.length} of the ${voters.length} machines that vote are off, so tasks and schedules that depend on them are held; start ${namesOf(off)}`;
+  return [onCluster(isMinority ? "bad" : "warning", "votes", text)];
 }

@@ -358,6 +358,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/stats", 200],
   },
   ...justAsked("/stats/current"),
+  ...justAsked("/stats/failures"),
   ...justAsked("/gpus"),
   ...justAsked("/owner/"),
   ...justAsked("/owner/hours"),

@@ -87,6 +87,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "DELETE /data/:name": owner,
   "GET /stats": all,
   "GET /stats/current": all,
+  "GET /stats/failures": all,
   "GET /task_type/": all,
   "GET /task_type/:name": all,
   "GET /version": all,

@@ -236,12 +236,12 @@ it("names ten failing schedules, counts the rest, and still names a held one", (
   ]);
 });
 
-it("notes a node that was shut down, unless it sleeps or is temporary", () => {
+it("warns of a node that was shut down, unless it sleeps or is temporary", () => {
   const about = (more: object) =>
     examine({ ...sound, nodes: [rabbit, { ...otter, state: "left", ...more }] }, now).filter(
       ({ subject }) => subject.name === "otter",
     );
-  expect(about({})).toMatchObject([{ severity: "note", about: "peers" }]);
+  expect(about({})).toMatchObject([{ severity: "warning", about: "peers" }]);
   expect(about({ sleeps: true })).toMatchObject([{ severity: "ok" }]);
   expect(about({ temporary: { endsAt: null } })).toEqual([]);
 });

@@ -2,15 +2,18 @@ import { expect, test } from "vitest";
 
 import { createStatsHistory } from "../../../src/engine/stats/history.ts";
 import { examine } from "../../../src/present/health/examine.ts";
+import { nodeCondition } from "../../../src/present/health/node-condition.ts";
 import { columnsOf, isEmpty, throughput } from "../../../src/web/pages/overview/chart-data.ts";
+import { hoursData } from "../../../src/web/pages/overview/hours-data.ts";
 import { duration, successRate } from "../../../src/web/pages/overview/numbers.ts";
-import { type Health, problemsOf } from "../../../src/web/pages/overview/problems.ts";
+import { problemsOf } from "../../../src/web/pages/overview/problems.ts";
 import { fakeNode } from "../../doubles/fake-facts.ts";
 import { noon } from "../../support/values.ts";
 
 const node = { ...fakeNode, name: "rabbit", disk: { freeBytes: 50e9, totalBytes: 100e9 } };
 const idle = { running: 0, held: 0, waiting: 0, unrunnable: 0, queues: [] };
-const task = { id: "t1", name: "build", reason: "otter is unreachable", exitCode: null };
+const task = { id: "t1", name: "build", reason: "otter is unreachable", group: null };
+const noFailures = { since: "2027-01-01T12:00:00.000Z", tasks: [], groups: [] };
 
 const status = {
   node: "rabbit",
@@ -25,8 +28,7 @@ const status = {
 function problems(changes: object) {
   const version = { node: "v24.0.0" };
   const well = { version, status, config: {}, nodes: [node], types: [], current: idle };
-  const all = { ...well, ...changes };
-  return problemsOf({ ...all, findings: examine(all, noon) } as Health);
+  return problemsOf(examine({ ...well, ...changes }, noon));
 }
 
 function schedule(state: string, ...runs: readonly string[]) {
@@ -34,16 +36,16 @@ function schedule(state: string, ...runs: readonly string[]) {
     state: run,
     scheduledAt: new Date(-index).toISOString(),
   }));
-  return { name: "backup", state, reason: null, recentRuns };
+  return { name: "backup", state, reason: null, recentRuns, voters: [] };
 }
 
-test("a busy queue, a stopped node and a schedule that recovered are no problems", () => {
+test("a busy queue, a sleeping node and a schedule that recovered are no problems", () => {
   expect(
     problems({
-      nodes: [node, { ...node, state: "left" }, { ...node, cordoned: true }],
+      nodes: [node, { ...node, state: "left", sleeps: true }, { ...node, cordoned: true }],
       current: { ...idle, queues: [{ type: "a", tags: [], waiting: 9, problem: null }] },
       schedules: [schedule("ACTIVE", "SUCCESS", "ERROR"), schedule("PAUSED", "ERROR")],
-      failures: { count: 0 },
+      failures: noFailures,
     }),
   ).toEqual([]);
 });
@@ -61,11 +63,11 @@ test("each problem links to the place to fix it", () => {
   const queues = [{ type: "train", tags: ["gpu"], waiting: 2, next: "t2", problem: "no gpu" }];
   const found = problems({
     nodes: [node, { ...node, name: "otter", state: "dead" }, { ...node, name: "heron", lag: 90 }],
-    status: { ...status, problems: ["1 record on disk is damaged"] },
+    status: { ...status, problems: ["1 record on disk is damaged"], tasks: { HELD: 1 } },
     current: { ...idle, held: 1, queues },
-    firstHeld: task,
+    troubled: [{ ...task, state: "HELD" }],
     schedules: [schedule("ACTIVE", "RUNNING", "ERROR", "STOPPED", "LOST", "SUCCESS", "ERROR")],
-    failures: { count: 3, newest: task, filter: { states: "ERROR" } },
+    failures: { ...noFailures, tasks: [{ schedule: null, count: 3, newest: "t3" }] },
   });
   expect(found.map(({ path }) => path.join("/"))).toEqual([
     "tasks/t1",
@@ -77,20 +79,30 @@ test("each problem links to the place to fix it", () => {
     "tasks",
   ]);
   expect(found.at(-2)?.detail).toContain("2 runs");
-  expect(found.at(-1)?.query).toEqual({ states: "ERROR" });
+  expect(found.at(-1)?.query).toEqual({
+    states: "ERROR,TIMEDOUT,LOST",
+    finishedAfter: noFailures.since,
+    retried: "false",
+  });
 });
 
 test.each([
   ["ERROR", { title: expect.stringContaining("is failing") }],
-  ["SUCCESS", { detail: "It has succeeded since.", query: { schedule: "backup" } }],
+  [
+    "SUCCESS",
+    { detail: "it has succeeded since", query: expect.objectContaining({ schedule: "backup" }) },
+  ],
 ])("500 failures of a job that is now at %s take one row, and hide no other", (last, row) => {
   const job = {
     ...schedule("ACTIVE", last, "ERROR"),
     lastFailure: { finishedAt: "2027-01-02T03:00:00.000Z" },
     lastSuccessAt: last === "SUCCESS" ? "2027-01-02T07:00:00.000Z" : null,
   };
-  const failures = { count: 501, newest: task, schedules: [{ schedule: job, count: 500 }] };
-  const found = problems({ schedules: [job], failures });
+  const tasks = [
+    { schedule: "backup", count: 500, newest: "t2" },
+    { schedule: null, count: 1, newest: "t1" },
+  ];
+  const found = problems({ schedules: [job], failures: { ...noFailures, tasks } });
   expect(found).toHaveLength(2);
   expect(found).toContainEqual(expect.objectContaining(row));
   expect(found).toContainEqual(expect.objectContaining({ path: ["tasks", "t1"] }));
@@ -111,6 +123,28 @@ test("a filling disk, a failing channel and a stuck pool are problems, the worst
       detail: "5.0 GB of 100 GB free; free up space on that disk",
     },
   ]);
+});
+
+test("a node's badge agrees with the report, and claims nothing without one", () => {
+  const gpus = {
+    nodes: [{ name: "rabbit", problem: "nvidia-smi failed" }],
+    gpus: [{ node: "rabbit", id: "0", state: "broken", tasks: [], idleMs: null }],
+  };
+  const well = { version: { node: "v26.0.0" }, status, config: {}, nodes: [node], types: [] };
+  expect(nodeCondition(node, examine(well, noon))).toBe("healthy");
+  expect(nodeCondition(node, examine({ ...well, gpus }, noon))).toBe("unhealthy");
+  expect(nodeCondition(node, undefined)).toBe("up");
+});
+
+test("an owner has one colour in both charts of hours", () => {
+  const owners = [
+    { name: "ada", cpuHours: 9, gpuHours: 0, days: [] },
+    { name: "bo", cpuHours: 5, gpuHours: 1, days: [] },
+    { name: "cy", cpuHours: 1, gpuHours: 3, days: [] },
+  ];
+  const cpu = hoursData(owners, "cpuHours", "2027-01-01").legends;
+  const gpu = hoursData(owners, "gpuHours", "2027-01-01").legends;
+  expect(gpu).toEqual(cpu.filter(({ label }) => label !== "ada"));
 });
 
 const empty = createStatsHistory({ now: () => noon }).read({});

@@ -3,6 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { parseUsageIds } from "../../../contract/rest/task-query.ts";
 import {
   showCurrentStats,
+  showRecentFailures,
   showStats,
   showUsage,
   showUsageHistory,
@@ -21,6 +22,7 @@ export function serveStats(
 ): void {
   serve(app, showStats, ({ query }) => control.stats(query));
   serve(app, showCurrentStats, () => control.currentStats());
+  serve(app, showRecentFailures, () => control.recentFailures());
   serve(app, listGpus, () => control.gpus());
   serve(app, listOwners, () => control.owners());
   serve(app, showHours, ({ query }) => control.hours(query));

@@ -1,15 +1,16 @@
 import { bytesText } from "../../../core/bytes.ts";
 import { diskProblem } from "../../../core/health/disk.ts";
+import type { Finding } from "../../../core/health/finding.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
-import { findingText, needsAttention } from "../../../present/health/finding.ts";
-import { isOutOfSync, nodeFindings } from "../../../present/health/nodes.ts";
+import { findingText } from "../../../present/health/finding.ts";
+import { nodeCondition, problemsOn } from "../../../present/health/node-condition.ts";
+import { isOutOfSync } from "../../../present/health/nodes.ts";
 import { allSlots, autoSlotsText } from "../../../present/node-limits.ts";
-import { isAsleep, sleepState } from "../../../present/sleep.ts";
+import { isAsleep } from "../../../present/sleep.ts";
 import { shortDuration } from "../../../present/times.ts";
-import { caller } from "../../app/caller.ts";
 import { Badge, Meter } from "../../ui/badge.tsx";
-import { now } from "../../ui/time.tsx";
+import { conditionLooks } from "../../ui/node-condition.ts";
 
 export interface NodeProps {
   readonly node: NodeView;
@@ -21,12 +22,14 @@ export function isPresent({ state }: NodeView): boolean {
   return state === "alive" || state === "suspect";
 }
 
-function problemsOf(node: NodeView, at: number) {
-  return nodeFindings(node, caller.value?.node ?? "", at).filter(needsAttention);
+interface HealthProps {
+  readonly node: NodeView;
+  /** Of the health report. Undefined while it loads. */
+  readonly findings: readonly Finding[] | undefined;
 }
 
-export function HealthBadge({ node }: { readonly node: NodeView }) {
-  const [tone, icon, label] = badgeOf(node);
+export function HealthBadge({ node, findings }: HealthProps) {
+  const condition = nodeCondition(node, findings);
   return (
     <>
       {node.sleeps && !isAsleep(node) && (
@@ -34,33 +37,15 @@ export function HealthBadge({ node }: { readonly node: NodeView }) {
           Sleeps
         </Badge>
       )}
-      <Badge tone={tone} icon={icon}>
-        {label}
+      <Badge {...conditionLooks[condition]}>
+        {condition.charAt(0).toUpperCase() + condition.slice(1)}
       </Badge>
     </>
   );
 }
 
-function badgeOf(node: NodeView) {
-  const severities = problemsOf(node, 0).map(({ severity }) => severity);
-  if (node.isRefused) return ["danger", "alert", "Too old"] as const;
-  if (isAsleep(node)) {
-    if (sleepState(node) === "waking") return ["active", "spinner", "Waking"] as const;
-    return ["neutral", "moon", "Asleep"] as const;
-  }
-  if (node.state === "left") return ["neutral", "stop", "Shut down"] as const;
-  if (node.state === "dead") return ["danger", "alert", "Unreachable"] as const;
-  if (node.state === "suspect") return ["warning", "alert", "Not responding"] as const;
-  if (severities.includes("bad")) return ["danger", "alert", "Unhealthy"] as const;
-  if (node.leaving) return ["warning", "exit", "Leaving"] as const;
-  if (node.cordoned) return ["warning", "pause", "Cordoned"] as const;
-  if (node.syncing) return ["active", "spinner", "Syncing"] as const;
-  if (severities.length > 0) return ["warning", "alert", "Degraded"] as const;
-  return ["success", "check", "Healthy"] as const;
-}
-
-export function Problems({ node }: { readonly node: NodeView }) {
-  return problemsOf(node, now.value).map((problem) => (
+export function Problems({ node, findings = [] }: HealthProps) {
+  return problemsOn(node, findings).map((problem) => (
     <p
       key={problem.text}
       class="notice"

@@ -1,3 +1,4 @@
+import type { Finding } from "../../../core/health/finding.ts";
 import { buildName } from "../../../core/membership/build.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
@@ -23,11 +24,12 @@ interface NodePageProps {
   readonly name: string;
   readonly nodes: Query<readonly NodeView[]>;
   readonly workers: Query<readonly WorkerView[]>;
+  readonly findings: readonly Finding[] | undefined;
 }
 
 const recentTasksMax = 10;
 
-export function NodePage({ name, nodes, workers }: NodePageProps) {
+export function NodePage({ name, nodes, workers, findings }: NodePageProps) {
   // A machine that was reinstalled has the name of the node that it replaces.
   const named = nodes.data?.filter((each) => each.name === name || each.id === name);
   const node = named?.find(isPresent) ?? named?.[0];
@@ -35,7 +37,7 @@ export function NodePage({ name, nodes, workers }: NodePageProps) {
     <Page
       title={node?.name ?? name}
       trail={[{ label: "Nodes", href: link("nodes") }]}
-      badge={node && <HealthBadge node={node} />}
+      badge={node && <HealthBadge node={node} findings={findings} />}
       actions={node && <NodeActions node={node} />}
     >
       <Loaded query={nodes}>
@@ -46,7 +48,7 @@ export function NodePage({ name, nodes, workers }: NodePageProps) {
             </Empty>
           ) : (
             <>
-              <Problems node={node} />
+              <Problems node={node} findings={findings} />
               <DrainProgress node={node} workers={workers.data} />
               <div class="nodes-layout">
                 <div class="stack">

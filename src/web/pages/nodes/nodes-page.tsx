@@ -1,11 +1,13 @@
 import { useRoute } from "preact-iso";
 
+import type { Finding } from "../../../core/health/finding.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
 import { connectionText } from "../../../present/connection.ts";
 import { isAsleep } from "../../../present/sleep.ts";
 import { link } from "../../api/urls.ts";
 import { onNodes, onTasks, useQuery } from "../../api/use-query.ts";
+import { useReport } from "../../api/use-report.ts";
 import { Page } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { AddNode } from "./add-node.tsx";
@@ -23,8 +25,9 @@ export function NodesPage() {
   // Load, disk and a cordon by someone else have no event.
   const nodes = useQuery("GET /node/", {}, { on: onNodes, everyMs: 2_000 });
   const workers = useQuery("GET /worker/", {}, { on: (event) => onNodes(event) || onTasks(event) });
+  const findings = useReport().data?.findings;
   if (name !== undefined)
-    return <NodePage key={name} name={name} nodes={nodes} workers={workers} />;
+    return <NodePage key={name} name={name} nodes={nodes} workers={workers} findings={findings} />;
   return (
     <Page title="Nodes" subtitle={nodes.data && summaryOf(nodes.data)} actions={<AddNode />}>
       <Loaded query={nodes}>
@@ -34,7 +37,13 @@ export function NodesPage() {
               {all
                 .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
                 .map((node) => (
-                  <NodeCard key={node.id} node={node} all={all} workers={workers.data} />
+                  <NodeCard
+                    key={node.id}
+                    node={node}
+                    all={all}
+                    workers={workers.data}
+                    findings={findings}
+                  />
                 ))}
             </div>
             <Gpus nodes={all} />
@@ -56,8 +65,9 @@ function NodeCard(props: {
   readonly node: NodeView;
   readonly all: readonly NodeView[];
   readonly workers: readonly WorkerView[] | undefined;
+  readonly findings: readonly Finding[] | undefined;
 }) {
-  const { node } = props;
+  const { node, findings } = props;
   return (
     <section class="card stack nodes-card" aria-label={node.name}>
       <div>
@@ -65,7 +75,7 @@ function NodeCard(props: {
           <h2 class="grow truncate">
             <a href={link("nodes", node.name)}>{node.name}</a>
           </h2>
-          <HealthBadge node={node} />
+          <HealthBadge node={node} findings={findings} />
         </div>
         <p class="muted nodes-line">
           {[
@@ -79,7 +89,7 @@ function NodeCard(props: {
       </div>
       {isPresent(node) && <Gauges {...props} />}
       {isPresent(node) && <Reserved node={node} />}
-      <Problems node={node} />
+      <Problems node={node} findings={findings} />
       <DrainProgress {...props} />
       <div class="row nodes-footer">
         <Tags tags={node.tags} among={props.all} />

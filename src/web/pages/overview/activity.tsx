@@ -1,10 +1,12 @@
+import type { Finding } from "../../../core/health/finding.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
+import { type NodeCondition, nodeCondition } from "../../../present/health/node-condition.ts";
 import { allSlots } from "../../../present/node-limits.ts";
-import { isAsleep, sleepState } from "../../../present/sleep.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
-import { Meter, type Tone } from "../../ui/badge.tsx";
+import { Meter } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
+import { conditionLooks } from "../../ui/node-condition.ts";
 import { Card } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { TaskSummary } from "../../ui/task-table.tsx";
@@ -52,12 +54,18 @@ export function isUp({ state }: NodeView): boolean {
   return state === "alive" || state === "suspect";
 }
 
-export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
+interface NodeSlotsProps {
+  readonly nodes: readonly NodeView[];
+  readonly findings: readonly Finding[] | undefined;
+}
+
+export function NodeSlots({ nodes, findings }: NodeSlotsProps) {
   return (
     <Card title="Nodes" actions={<a href={link("nodes")}>Manage</a>} isFlush>
       <ul class="overview-list overview-nodes" data-place="nodes">
         {nodes.map((node) => {
-          const [tone, text] = conditionOf(node);
+          const condition = nodeCondition(node, findings);
+          const { tone } = conditionLooks[condition];
           return (
             <li key={node.id} class="overview-node">
               <span class="dot" data-tone={tone} />
@@ -65,7 +73,7 @@ export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
                 {node.name}
               </a>
               <Slots node={node} />
-              <span class="muted number">{text}</span>
+              <span class="muted number">{stateText(node, condition)}</span>
             </li>
           );
         })}
@@ -74,19 +82,10 @@ export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
   );
 }
 
-function conditionOf(node: NodeView): readonly [Tone, string] {
-  const { state, cordoned } = node;
-  const slots = allSlots(node);
-  if (node.isRefused) return ["danger", "too old"];
-  if (isAsleep(node)) return ["neutral", sleepState(node)];
-  if (state === "left") return ["neutral", "stopped"];
-  if (state === "dead") return ["danger", "unreachable"];
-  if (state === "suspect") return ["warning", "suspect"];
-  if (cordoned) return ["warning", "cordoned"];
-  return [
-    "success",
-    slots.total === 0 ? "no slots" : `${slots.total - slots.free} of ${slots.total} busy`,
-  ];
+function stateText(node: NodeView, condition: NodeCondition): string {
+  if (condition !== "healthy" && condition !== "up") return condition;
+  const { total, free } = allSlots(node);
+  return total === 0 ? "no slots" : `${total - free} of ${total} busy`;
 }
 
 function Slots({ node }: { readonly node: NodeView }) {

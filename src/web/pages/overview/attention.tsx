@@ -11,7 +11,7 @@ const shownMax = 5;
 /** The cluster's problems, or one line if it has none. */
 export function Attention({ health }: { readonly health: LiveHealth }) {
   const [showsAll, toggleAll] = useToggleParameter("show", "problems");
-  const problems = problemsOf(health);
+  const problems = problemsOf(health.findings ?? []);
   if (problems.length === 0) return <Calm health={health} />;
   const toggle = problems.length > shownMax && (
     <button type="button" class="button quiet overview-small" onClick={toggleAll}>
@@ -72,7 +72,7 @@ function Calm({ health: { error } }: { readonly health: LiveHealth }) {
         <span class="muted">
           {error
             ? messageOf(error)
-            : "Every health check passes, and no task is stuck or has failed in the last day."}
+            : "Every health check passes. No task is stuck, and none has failed in the last day, unless it was retried or allowed to fail."}
         </span>
       </span>
     </div>

@@ -15,13 +15,27 @@ export interface HoursTimeline extends Timeline<{
 const titles = { cpuHours: "CPU hours", gpuHours: "GPU hours" };
 const colors = ["accent", "success", "warning", "active", "danger"] as const;
 
+export interface Legend {
+  readonly label: string;
+  readonly color: (typeof colors)[number] | "neutral";
+}
+
+/** Both charts name the same owners, so that each has one colour: those with the largest share. */
+function byLargestShare(owners: readonly OwnerHours[]): readonly OwnerHours[] {
+  const totalOf = (measure: Measure) => owners.reduce((sum, each) => sum + each[measure], 0) || 1;
+  const cpuTotal = totalOf("cpuHours");
+  const gpuTotal = totalOf("gpuHours");
+  const shareOf = (each: Hours) => Math.max(each.cpuHours / cpuTotal, each.gpuHours / gpuTotal);
+  return owners.toSorted((a, b) => shareOf(b) - shareOf(a));
+}
+
 /** One series for each of the largest users, and one for all others. */
 export function hoursData(owners: readonly OwnerHours[], measure: Measure, firstDay: string) {
-  const users = owners
-    .filter((each) => each[measure] > 0)
-    .toSorted((a, b) => b[measure] - a[measure]);
-  const groups = users.slice(0, colors.length).map((owner) => [owner]);
-  if (users.length > colors.length) groups.push(users.slice(colors.length));
+  const byColor = Map.groupBy(byLargestShare(owners), (_owner, rank) => colors[rank] ?? "neutral");
+  const series = [...byColor]
+    .map(([color, all]) => ({ color, users: all.filter((each) => each[measure] > 0) }))
+    .filter(({ users }) => users.length > 0);
+  const groups = series.map(({ users }) => users);
   const sum = (all: readonly Hours[] = []) => all.reduce((total, each) => total + each[measure], 0);
   const byDay = groups.map((group) =>
     Map.groupBy(
@@ -43,24 +57,25 @@ export function hoursData(owners: readonly OwnerHours[], measure: Measure, first
     buckets,
     totals: groups.map(sum),
   };
-  const labels = groups.map((group) =>
-    group.length === 1 ? (group[0]?.name ?? "") : `${group.length} others`,
-  );
-  return { labels, stats };
+  const legends = series.map(({ color, users }): Legend => ({
+    color,
+    label: users.length === 1 ? (users[0]?.name ?? "") : `${users.length} others`,
+  }));
+  return { legends, stats };
 }
 
 export function dateOf(unixMs: number): string {
   return new Date(unixMs).toISOString().slice(0, 10);
 }
 
-export function hoursSpec(measure: Measure, labels: readonly string[]): ChartSpec<HoursTimeline> {
+export function hoursSpec(measure: Measure, legends: readonly Legend[]): ChartSpec<HoursTimeline> {
+  const labels = legends.map(({ label }) => label);
   return {
     title: titles[measure],
     shape: "bars",
     unit: "hours",
-    series: labels.map((label, index) => ({
-      label,
-      color: colors[index] ?? "neutral",
+    series: legends.map((legend, index) => ({
+      ...legend,
       valueOf: ({ hours }) => hours[index] ?? 0,
     })),
     empty: "Nothing ran in this period",

@@ -78,8 +78,8 @@ interface HoursChartProps {
 }
 
 function HoursChart({ owners, measure, firstDay }: HoursChartProps) {
-  const { labels, stats } = hoursData(owners, measure, firstDay);
+  const { legends, stats } = hoursData(owners, measure, firstDay);
   // A new spec would rebuild the plot.
-  const spec = useMemo(() => hoursSpec(measure, labels), [measure, JSON.stringify(labels)]);
+  const spec = useMemo(() => hoursSpec(measure, legends), [measure, JSON.stringify(legends)]);
   return <Chart spec={spec} stats={stats} />;
 }

@@ -2,6 +2,7 @@ import { useLocation } from "preact-iso";
 
 import { type StatsRange, statsRanges, type StatsView } from "../../../core/stats/view.ts";
 import { counted } from "../../../present/count.ts";
+import { failedStates } from "../../../present/health/work.ts";
 import { allSlots } from "../../../present/node-limits.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
@@ -17,7 +18,7 @@ import { Chart } from "./chart.tsx";
 import { HoursByDay } from "./hours.tsx";
 import { count, duration, ended, successRate } from "./numbers.ts";
 import { Owners } from "./owners.tsx";
-import { failedStates, problemsOf } from "./problems.ts";
+import { problemsOf } from "./problems.ts";
 
 import "./overview.css";
 import { type LiveHealth, useHealth } from "./use-health.ts";
@@ -47,9 +48,9 @@ export function OverviewPage() {
   if (isFresh(health, stats.data)) {
     return (
       <Page title="Overview">
-        {problemsOf(health).length > 0 && <Attention health={health} />}
+        {problemsOf(health.findings ?? []).length > 0 && <Attention health={health} />}
         <Welcome />
-        <NodeSlots nodes={health.nodes} />
+        <NodeSlots nodes={health.nodes} findings={health.findings} />
         <HoursByDay isOptional />
       </Page>
     );
@@ -62,7 +63,7 @@ export function OverviewPage() {
           <>
             <Headlines stats={data} health={health} />
             <p class="overview-note muted">
-              These numbers count retries and each member of an array or workflow.
+              These numbers count each member of an array or workflow, and not the group itself.
             </p>
             <Chart spec={throughput} stats={data} />
             <div class="columns">
@@ -74,7 +75,7 @@ export function OverviewPage() {
       </Loaded>
       <div class="columns">
         <RunningNow />
-        <NodeSlots nodes={health.nodes} />
+        <NodeSlots nodes={health.nodes} findings={health.findings} />
       </div>
       <Owners />
       <HoursByDay />
@@ -104,9 +105,9 @@ function Ranges({ current }: { readonly current: StatsRange }) {
   );
 }
 
-/** The numbers count members, so their lists include them. */
+/** The numbers count members and no groups, and so do their lists. */
 function tasks(states: string, finishedAfter?: string): string {
-  return withQuery(link("tasks"), { states, finishedAfter, members: true });
+  return withQuery(link("tasks"), { states, finishedAfter, members: true, groups: false });
 }
 
 function Headlines({
@@ -116,7 +117,9 @@ function Headlines({
   readonly stats: StatsView;
   readonly health: LiveHealth;
 }) {
-  const slots = health.nodes.filter(isUp).reduce((sum, node) => sum + allSlots(node).total, 0);
+  const slots = health.nodes
+    .filter((node) => isUp(node) && !node.cordoned)
+    .reduce((sum, node) => sum + allSlots(node).total, 0);
   const { current } = health;
   const { waited, ran } = total;
   const from = buckets[0]?.at;
@@ -129,8 +132,9 @@ function Headlines({
     ],
     [
       "Queued",
-      count(total.queued),
-      current?.unrunnable ? `${count(current.unrunnable)} cannot run` : "due, not yet started",
+      // A task that waits for a further attempt is only in the second number.
+      count(Math.max(total.queued, current?.waiting ?? 0)),
+      current?.unrunnable ? `${count(current.unrunnable)} cannot run` : "due, and waiting",
       tasks("WAITING,BLOCKED,PAUSED"),
     ],
     ["Ended", count(ended(total)), `in the last ${range}`, tasks("ended", from)],

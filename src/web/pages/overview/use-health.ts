@@ -1,17 +1,20 @@
-import type { Answer } from "../../../client/api/endpoint.ts";
-import type { NodeView } from "../../../core/membership/node-view.ts";
-import type { ScheduleView } from "../../../core/schedule/view.ts";
-import { hasFailed } from "../../../core/task/state.ts";
-import { api } from "../../api/request.ts";
-import { onNodes, onTasks, type Query, useLoader, useQuery } from "../../api/use-query.ts";
-import { failedStates, type Failures, type Health } from "./problems.ts";
+import { useEffect } from "preact/hooks";
 
-export interface LiveHealth extends Health {
+import type { Answer } from "../../../client/api/endpoint.ts";
+import type { Finding } from "../../../core/health/finding.ts";
+import type { NodeView } from "../../../core/membership/node-view.ts";
+import type { CurrentStatsView } from "../../../core/stats/view.ts";
+import { onNodes, onTasks, type Query, useQuery } from "../../api/use-query.ts";
+import { useReport } from "../../api/use-report.ts";
+
+export interface LiveHealth {
   readonly nodes: readonly NodeView[];
   readonly status: Answer<"GET /ops/status/"> | undefined;
-  /** Every check has a result, or has failed. */
+  readonly current: CurrentStatsView | undefined;
+  readonly findings: readonly Finding[] | undefined;
+  /** Every request has a result, or has failed. */
   readonly isLoaded: boolean;
-  /** Set if a check failed, so that the lack of problems proves nothing. */
+  /** Set if a request failed, so that the lack of problems proves nothing. */
   readonly error: Error | undefined;
 }
 
@@ -23,65 +26,19 @@ export function useHealth(): LiveHealth {
     {},
     { on: (event) => onTasks(event) || onNodes(event) },
   );
-  // Finding a HELD task visits all unfinished ones, so it is done only if there is one.
-  const held = useQuery(
-    "GET /task/",
-    current.data?.held ? { states: "HELD", members: true, limit: 20 } : undefined,
-    { on: onNodes },
-  );
-  const report = useQuery("GET /health/report", {}, { on: onNodes, everyMs: 10_000 });
-  const failures = useLoader("failures", loadFailures, {
-    on: (event) => "state" in event && hasFailed(event.state),
-    everyMs: 10_000,
-  });
-  const checks: readonly Query<unknown>[] = [nodes, status, current, report, failures];
+  const report = useReport();
+  // No event says that a task is stuck, and these counts cost much less than the report.
+  const stuck = current.data && `${current.data.held} ${current.data.unrunnable}`;
+  useEffect(() => {
+    if (report.data !== undefined) report.refresh();
+  }, [stuck]);
+  const queries: readonly Query<unknown>[] = [nodes, status, current, report];
   return {
     nodes: nodes.data ?? [],
     status: status.data,
     current: current.data,
-    firstHeld: held.data?.find(({ group }) => group === null),
-    findings: report.data?.findings ?? [],
-    failures: failures.data,
-    isLoaded: checks.every(({ data, error }) => (data ?? error) !== undefined),
-    error: checks.find(({ error }) => error !== undefined)?.error,
+    findings: report.data?.findings,
+    isLoaded: queries.every(({ data, error }) => (data ?? error) !== undefined),
+    error: queries.find(({ error }) => error !== undefined)?.error,
   };
-}
-
-const dayMs = 86_400_000;
-/** Each costs a request. The failures of further schedules are counted with the other tasks. */
-const schedulesCountedMax = 5;
-
-async function loadFailures(signal: AbortSignal): Promise<Failures> {
-  const since = Math.floor(Date.now() / 60_000) * 60_000 - dayMs;
-  const filter = { states: failedStates, finishedAfter: String(since / 1_000), retried: "false" };
-  const params = { ...filter, retried: false };
-  const countOf = (more = {}) =>
-    api("GET /task/?count=true", { ...params, ...more }, undefined, { signal });
-  const count = await countOf();
-  if (count === 0) return { count, filter, newest: undefined };
-  const failed = (await api("GET /schedule/", {}, undefined, { signal }))
-    .filter((schedule) => failedAt(schedule) >= since)
-    .toSorted((a, b) => failedAt(b) - failedAt(a))
-    .slice(0, schedulesCountedMax);
-  const counts = await Promise.all(
-    failed.map(async (schedule) => ({
-      schedule,
-      count: await countOf({ schedule: schedule.name }),
-    })),
-  );
-  const schedules = counts.filter((each) => each.count > 0);
-  // The ticks of one schedule could fill any page.
-  const page = {
-    ...params,
-    limit: 20,
-    reverseSort: true,
-    ...(schedules.length > 0 && { automatic: false }),
-  };
-  const tasks = await api("GET /task/", page, undefined, { signal });
-  const newest = tasks.find((task) => !failed.some(({ name }) => name === task.schedule));
-  return { count, filter, newest, schedules };
-}
-
-function failedAt({ lastFailure }: ScheduleView): number {
-  return lastFailure?.finishedAt ? Date.parse(lastFailure.finishedAt) : 0;
 }

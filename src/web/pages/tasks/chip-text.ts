@@ -35,6 +35,7 @@ export function chipText(name: string, value: string): string {
   const isOn = value === "true" || value === "1";
   if (name === "retried") return isOn ? "Retried" : "Not retried";
   if (name === "members") return isOn ? "With members" : "Without members";
+  if (name === "groups") return isOn ? "Only groups" : "Without groups";
   if (name === "mine") return isOn ? "Mine" : "Any owner";
   if (name === "states") return statesText(value);
   if (name in timeWords) return `${timeWords[name]} ${timeText(value)}`;

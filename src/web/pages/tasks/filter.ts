@@ -6,8 +6,10 @@ import type { TaskState } from "../../../core/task/state.ts";
 export type Filter = readonly (readonly [name: string, value: string])[];
 
 const names = new Set(
-  `ids states types node nodes search schedule parent label name step members retried requiredTags
-  owner mine since until createdAfter createdBefore finishedAfter finishedBefore`.split(/\s+/),
+  `ids states types node nodes search schedule parent label name step members groups retried
+  requiredTags owner mine since until createdAfter createdBefore finishedAfter finishedBefore`.split(
+    /\s+/,
+  ),
 );
 
 export const presets = [
@@ -85,7 +87,7 @@ export function fieldsOf(filter: Filter): Body<"POST /task/bulk">["filter"] {
   const fields: Record<string, unknown> = {};
   for (const [name, value] of filter) {
     const values = filter.flatMap((pair) => (pair[0] === name ? pair[1] : []));
-    if (["members", "mine", "retried", "automatic", "folded"].includes(name))
+    if (["members", "groups", "mine", "retried", "automatic", "folded"].includes(name))
       fields[name] = isOn(filter, name);
     else if (name === "label") fields[name] = values;
     else fields[name] ??= listNames.has(name) ? values.join() : value;
