@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { isNestingProblem } from "../../core/group/nesting.ts";
+import { typeWarnings } from "../../core/group/type-warnings.ts";
 import {
   type AppliedType,
   movingSchedules,
@@ -18,7 +19,6 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { print, sayWarnings } from "../terminal/terminal.ts";
-import { typeWarnings } from "../validate/step-warnings.ts";
 
 const applyFlags = {
   "dry-run": { kind: "switch", summary: "Show what would change, and change nothing." },
@@ -119,7 +119,7 @@ async function stepsFor(
     const { name, toml, parts } = type;
     await sendMissing(client, parts);
     const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
-    const applied = await client.applyTaskType(
+    const { fileWarnings: _withOldTypes, ...applied } = await client.applyTaskType(
       name,
       { toml, uploads },
       { dryRun, moving, adopt, source },

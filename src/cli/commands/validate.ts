@@ -1,3 +1,4 @@
+import { typeWarnings } from "../../core/group/type-warnings.ts";
 import { unappliedHooks } from "../../core/hook/hook.ts";
 import { unappliedSchedules } from "../../core/named/applied-type.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
@@ -11,7 +12,6 @@ import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { print } from "../terminal/terminal.ts";
-import { typeWarnings } from "../validate/step-warnings.ts";
 import type { TypeReport } from "../validate/validate-files.ts";
 
 export class Validate extends Command {

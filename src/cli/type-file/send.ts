@@ -20,6 +20,7 @@ import { whyNotAType } from "../../config/task-type/type-format.ts";
 import { readTypeSource, type TypeSource } from "../../config/task-type/type-source.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError, orUndefined } from "../../core/errors.ts";
+import { typeWarnings } from "../../core/group/type-warnings.ts";
 import {
   submittedFilePath,
   submittedIncludesDirectory,
@@ -31,7 +32,6 @@ import { shellWord } from "../../present/shell-word.ts";
 import { sendMissing } from "../apply/requests.ts";
 import { isLocalFile } from "../present/missing-files.ts";
 import { say, sayWarnings } from "../terminal/terminal.ts";
-import { typeWarnings } from "../validate/step-warnings.ts";
 import { validateSource } from "../validate/validate-files.ts";
 import { submittedIncludes } from "./includes.ts";
 import { hasTypeExtension, scriptAdvice, stemFor } from "./names.ts";

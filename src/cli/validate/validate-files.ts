@@ -8,13 +8,11 @@ import { parseTaskType } from "../../contract/task-type/file.ts";
 import { taskTypeSchema } from "../../contract/task-type/schema.ts";
 import { placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
 import { createNestingCheck, type WrittenType } from "../../core/group/nesting.ts";
-import { skippedDataProblems } from "../../core/group/step-data.ts";
 import { typeMistakes } from "../../core/group/type-mistakes.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
-import { scheduleOptionProblems } from "./driver-options.ts";
 
 export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
   Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "hook" | "steps">> &
@@ -63,11 +61,7 @@ export function validateNesting(
 
 /** Nodes load a type with these problems, so that a type that is already stored keeps working. */
 function withLateProblems(report: TypeReport, places = (): KeyPlaces => new Map()): TypeReport {
-  const found = [
-    ...typeMistakes(report),
-    ...skippedDataProblems(report.type),
-    ...scheduleOptionProblems(report.type),
-  ];
+  const found = typeMistakes(report);
   if (found.length === 0) return report;
   const known = places();
   return { ...report, valid: false, problems: found.map((each) => placeProblem(each, known)) };

@@ -136,6 +136,13 @@ const AppliedType = Type.Object(
       description: "The keys and files that differ. Values that look secret are masked.",
       examples: [['+ command = "echo hello"']],
     }),
+    fileWarnings: Type.Optional(
+      Type.Array(Type.String(), {
+        description:
+          "Likely mistakes in the file, as `blanket validate` finds them. Some may go away once other files are applied too.",
+        examples: [[]],
+      }),
+    ),
   },
   { title: "AppliedType" },
 );

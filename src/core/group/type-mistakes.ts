@@ -14,17 +14,18 @@ import { unfilledPlaceholder } from "./braces.ts";
 import { paddingMistake } from "./inline-items.ts";
 import type { Columns } from "./item-table.ts";
 import { neverRunProblems } from "./never-runs.ts";
-import { dataProblems, isGoField, isSensor } from "./step-data.ts";
+import { scheduleOptionProblems } from "./schedule-options.ts";
+import { dataProblems, isGoField, isSensor, skippedDataProblems } from "./step-data.ts";
 
 export function typeMistakes({
   document,
   type,
 }: Partial<Pick<LoadedType, "document" | "type">>): readonly TypeProblem[] {
   if (type === undefined) return [];
-  const literal = literalPlaceholders(type, document, "");
+  const inKeys = [...literalPlaceholders(type, document, ""), ...scheduleOptionProblems(type)];
   if (type.steps === undefined) {
     const own = commandMistakes(type).map((mistake) => `${type.name} ${mistake}.`);
-    return [...literal, ...own.map((message) => ({ key: "command", message }))];
+    return [...inKeys, ...own.map((message) => ({ key: "command", message }))];
   }
   const inSteps = type.steps
     .filter((step) => !isSensor(step))
@@ -34,7 +35,13 @@ export function typeMistakes({
         message: `the step ${step.name} of ${type.name} ${mistake}.`,
       })),
     );
-  return [...literal, ...inSteps, ...dataProblems(type), ...neverRunProblems(type)];
+  return [
+    ...inKeys,
+    ...inSteps,
+    ...dataProblems(type),
+    ...neverRunProblems(type),
+    ...skippedDataProblems(type),
+  ];
 }
 
 /** Describes a placeholder of `blanket run` in the command of an array's members. */

@@ -30,6 +30,8 @@ export interface AppliedType {
   readonly diff: readonly string[];
   readonly schedules: readonly ScheduleChange[];
   readonly warnings: readonly string[];
+  /** Likely mistakes in the file. Some may go away once other files are applied too. */
+  readonly fileWarnings?: readonly string[];
 }
 
 export interface RemovedType {

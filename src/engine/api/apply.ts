@@ -49,6 +49,7 @@ import {
   syncSchedules,
   type TypeSchedulesDeps,
 } from "./type-schedules.ts";
+import { brokenSchedules, fileWarnings } from "./type-uses.ts";
 
 interface ApplyApiDeps extends TypeSchedulesDeps {
   readonly options: EngineOptions;
@@ -129,8 +130,10 @@ async function applyType(
       ...silent.map((node) => `${node} did not respond, so it may get the type ${name} later`),
       ...warningsFor(deps, type),
       ...nestingWarnings(deps, name, loaded),
+      ...brokenSchedules(deps, type, planned),
       ...(isSame(before) ? [] : runsOf(deps, name)),
     ],
+    fileWarnings: fileWarnings(deps, loaded),
   };
 }
 

@@ -1,5 +1,6 @@
 import type { AppliedType } from "../../../core/named/applied-type.ts";
 import type { TypeProblem } from "../../../core/task-type/task-type.ts";
+import { counted } from "../../../present/count.ts";
 import { messageOf } from "../../api/request.ts";
 import type { Check } from "../../api/use-check.ts";
 import { Badge, type Tone } from "../../ui/badge.tsx";
@@ -18,7 +19,7 @@ export function Review({ check, problems, onProblem }: ReviewProps) {
       title={problems.length > 0 ? "Problems" : "Changes"}
       actions={
         <span role="status">
-          <Verdict isCurrent={check.isCurrent} count={problems.length} />
+          <Verdict isCurrent={check.isCurrent} count={problems.length} plan={check.data} />
         </span>
       }
     >
@@ -42,11 +43,28 @@ export function Review({ check, problems, onProblem }: ReviewProps) {
   );
 }
 
-function Verdict({ isCurrent, count }: { readonly isCurrent: boolean; readonly count: number }) {
+interface VerdictProps {
+  readonly isCurrent: boolean;
+  readonly count: number;
+  readonly plan: AppliedType | undefined;
+}
+
+function warningsOf({ warnings, fileWarnings = [] }: AppliedType): readonly string[] {
+  return [...fileWarnings, ...warnings];
+}
+
+function Verdict({ isCurrent, count, plan }: VerdictProps) {
+  const warnings = plan === undefined ? 0 : warningsOf(plan).length;
   if (!isCurrent)
     return (
       <Badge tone="neutral" icon="spinner">
         Checking
+      </Badge>
+    );
+  if (count === 0 && warnings > 0)
+    return (
+      <Badge tone="warning" icon="alert">
+        {counted(warnings, "warning")}
       </Badge>
     );
   if (count === 0)
@@ -57,7 +75,7 @@ function Verdict({ isCurrent, count }: { readonly isCurrent: boolean; readonly c
     );
   return (
     <Badge tone="danger" icon="alert">
-      {count === 1 ? "1 problem" : `${count} problems`}
+      {counted(count, "problem")}
     </Badge>
   );
 }
@@ -65,7 +83,8 @@ function Verdict({ isCurrent, count }: { readonly isCurrent: boolean; readonly c
 const tones: Readonly<Record<string, Tone>> = { "+": "success", "-": "danger", "~": "active" };
 const signs = { created: "+", changed: "~", removed: "-" } as const;
 
-function Changes({ plan: { result, diff, schedules, warnings } }: { readonly plan: AppliedType }) {
+function Changes({ plan }: { readonly plan: AppliedType }) {
+  const { result, diff, schedules } = plan;
   const lines = [
     ...diff,
     ...schedules.flatMap((each) =>
@@ -76,6 +95,11 @@ function Changes({ plan: { result, diff, schedules, warnings } }: { readonly pla
   ];
   return (
     <div class="stack">
+      {warningsOf(plan).map((warning) => (
+        <p key={warning} class="notice" data-tone="warning">
+          {messageOf(warning)}
+        </p>
+      ))}
       {lines.length === 0 ? (
         <p class="muted">
           {result === "unchanged"
@@ -91,11 +115,6 @@ function Changes({ plan: { result, diff, schedules, warnings } }: { readonly pla
           ))}
         </div>
       )}
-      {warnings.map((warning) => (
-        <p key={warning} class="notice" data-tone="warning">
-          {messageOf(warning)}
-        </p>
-      ))}
     </div>
   );
 }

@@ -4,10 +4,10 @@ import { fileURLToPath } from "node:url";
 
 import { expect, test } from "vitest";
 
-import { typeWarnings } from "../../../../src/cli/validate/step-warnings.ts";
 import { validateFiles, validateView } from "../../../../src/cli/validate/validate-files.ts";
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
 import { typeMistakes } from "../../../../src/core/group/type-mistakes.ts";
+import { typeWarnings } from "../../../../src/core/group/type-warnings.ts";
 import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 

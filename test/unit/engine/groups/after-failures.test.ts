@@ -215,15 +215,18 @@ test("a handed-out file cannot take the name of a log", async () => {
 });
 
 test("a step fails if creates skipped the one whose data it uses, until a retry from there", async () => {
-  const { machines, restartAll, script, workflow, submit, ended, labels, step, retryWith, runs } =
+  const { machines, restartAll, script, at, submit, ended, labels, step, retryWith, runs } =
     await startGroupCluster(alone);
   machines.rabbit.files().pathExists = async () => runs.length > 0;
   await restartAll();
   script.fetch = { files: { "day.csv": "1\n2\n3\n" }, result: "ROWS=3" };
   const load = "load $FETCH_ROWS inputs/fetch/*.csv";
-  const first = await workflow(`[steps]
+  const toml = `[steps]
 fetch = { command = "fetch", creates = "/day.csv", outputs = ["day.csv"] }
-load = { command = "${load}", needs = ["fetch"] }`);
+load = { command = "${load}", needs = ["fetch"] }`;
+  // As an import stores it, because a node refuses it as a new type.
+  await at((control) => control.applyType({ name: "flow", toml, withSchedules: false }, "test"));
+  const first = await submit({ type: "flow" });
   expect((await ended(first)).state).toBe("SUCCESS");
 
   const second = await submit({ type: "flow" });

@@ -327,10 +327,14 @@ describe("a step that `creates` skips", () => {
     const cluster = await startGroupCluster(alone);
     cluster.machines.rabbit.files().pathExists = async () => true;
     await cluster.restartAll();
-    const run = await cluster.workflow(`environment.default = [{ name = "FETCH_URL", value = "x" }]
+    const toml = `environment.default = [{ name = "FETCH_URL", value = "x" }]
 [steps]
 fetch = { command = "fetch", creates = "/data/day.csv" }
-load = { command = "${command}", needs = ["fetch"] }`);
+load = { command = "${command}", needs = ["fetch"] }`;
+    // As an import stores it, because a node refuses some of these as new types.
+    const update = { name: "flow", toml, withSchedules: false };
+    await cluster.at((control) => control.applyType(update, "test"));
+    const run = await cluster.submit({ type: "flow" });
     return { ...cluster, run: await cluster.ended(run) };
   }
 

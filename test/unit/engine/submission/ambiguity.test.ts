@@ -156,3 +156,23 @@ it.each(["only_if.MODE = 1", 'environment.default = [{ name = "V", value = "{{.M
     await workflow(`environment.optional = [{ name = "MODE" }]\n${toml}`);
   },
 );
+
+it("finds in an applied type what the CLI finds, and names the schedules that it breaks", async () => {
+  const { apply, at } = await start();
+  const check = (name: string, toml: string) =>
+    at((control) => control.applyType({ name, toml, isDryRun: true }, "test"));
+  await apply("greet", 'command = "echo hello"');
+  const task = { type: "greet", environment: {}, tags: [], files: [] };
+  const definition = { ...scheduleDefaults, when: "@daily", task };
+  await at((control) => control.setSchedule("daily", { definition, paused: false }, "test"));
+
+  const typo = await check("flow", 'steps.a.type = "gret"');
+  expect(typo.fileWarnings).toEqual([expect.stringContaining("change it to greet")]);
+  expect((await check("flow", 'steps.a.type = "greet"')).fileWarnings).toEqual([]);
+  const stricter = await check("greet", 'command = "a"\nenvironment.required = [{ name = "WHO" }]');
+  expect(stricter.warnings).toEqual([expect.stringMatching(/schedule daily .* WHO/)]);
+  expect((await check("greet", 'command = "a"')).warnings).toEqual([]);
+  const skips = `steps.a = { command = "make", creates = "/srv/a", outputs = ["out"] }
+steps.b = { command = "cat inputs/a/out", needs = ["a"] }`;
+  await expect(check("flow", skips)).rejects.toMatchObject({ code: "TYPE_INVALID" });
+});

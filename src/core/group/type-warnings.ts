@@ -1,8 +1,8 @@
-import { didYouMean } from "../../core/did-you-mean.ts";
-import { dataWarnings, isSensor } from "../../core/group/step-data.ts";
-import { isTable } from "../../core/input/is-table.ts";
-import type { Step, TaskType } from "../../core/task-type/task-type.ts";
-import type { LoadedType } from "../../core/task-type/type-entry.ts";
+import { didYouMean } from "../did-you-mean.ts";
+import { isTable } from "../input/is-table.ts";
+import type { Step, TaskType } from "../task-type/task-type.ts";
+import type { LoadedType } from "../task-type/type-entry.ts";
+import { dataWarnings, isSensor } from "./step-data.ts";
 
 /** A type that a step can run, with the keys of its file. */
 interface KnownType {

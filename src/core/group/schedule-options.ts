@@ -1,10 +1,10 @@
-import { chooseDriver } from "../../core/driver/choice.ts";
-import { unknownOption } from "../../core/spec/check-driver.ts";
-import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
+import { chooseDriver } from "../driver/choice.ts";
+import { unknownOption } from "../spec/check-driver.ts";
+import type { TaskType, TypeProblem } from "../task-type/task-type.ts";
 
 /** The parser accepts these, so that a type that is already stored stays valid. */
-export function scheduleOptionProblems(type: TaskType | undefined): readonly TypeProblem[] {
-  if (type?.schedules === undefined) return [];
+export function scheduleOptionProblems(type: TaskType): readonly TypeProblem[] {
+  if (type.schedules === undefined) return [];
   const commands = type.steps?.flatMap(({ work }) => (work.kind === "inline" ? work.type : []));
   return type.schedules.flatMap(({ definition: { task } }, index) => {
     const message = (commands ?? [type])
