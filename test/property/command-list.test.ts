@@ -6,9 +6,9 @@ import {
   isComment,
   runsItemAsCommand,
   withoutComments,
-} from "../../src/core/group/command-list.ts";
+} from "../../src/core/group/command/command-list.ts";
+import { shellLineWithItem } from "../../src/core/group/command/item-placeholder.ts";
 import { readStoredItems } from "../../src/core/group/item-file.ts";
-import { shellLineWithItem } from "../../src/core/group/item-placeholder.ts";
 
 function itemsIn(text: string): readonly string[] {
   const items = readStoredItems(Buffer.from(text), "lines", "jobs.txt");

@@ -11,14 +11,14 @@ import { expect, test } from "vitest";
 
 import { shellLineFor } from "../../src/cli/groups/member-command.ts";
 import { orUndefined } from "../../src/core/errors.ts";
-import { unfilledPlaceholder } from "../../src/core/group/braces.ts";
-import { markColumns } from "../../src/core/group/column-placeholder.ts";
+import { unfilledPlaceholder } from "../../src/core/group/command/braces.ts";
+import { markColumns } from "../../src/core/group/command/column-placeholder.ts";
 import {
   commandToCopy,
   fillCommand,
   fillSingleCommand,
-} from "../../src/core/group/fill-command.ts";
-import { shellLineWithItem } from "../../src/core/group/item-placeholder.ts";
+} from "../../src/core/group/command/fill-command.ts";
+import { shellLineWithItem } from "../../src/core/group/command/item-placeholder.ts";
 import { shellLine } from "../../src/core/shell-word.ts";
 import { shellWord } from "../../src/present/shell-word.ts";
 import { needs } from "../support/needs.ts";

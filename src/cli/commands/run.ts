@@ -4,7 +4,7 @@ import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { withLocalScript } from "../../client/uploads/requests.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { Filled } from "../../core/group/fill-command.ts";
+import type { Filled } from "../../core/group/command/fill-command.ts";
 import { shellLine } from "../../core/shell-word.ts";
 import { scriptVariable } from "../../core/task-type/command-variables.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
@@ -199,7 +199,8 @@ async function fillIn(
   const { array, environment = {} } = fields;
   if (array === undefined && !Object.hasOwn(environment, "BLANKET_ITEM"))
     return { words: command, variables: { [scriptVariable]: shellLine(command) } };
-  const { fillCommand, fillSingleCommand } = await import("../../core/group/fill-command.ts");
+  const { fillCommand, fillSingleCommand } =
+    await import("../../core/group/command/fill-command.ts");
   if (array === undefined) return fillSingleCommand(command, environment, "flags");
   const filled = fillCommand(command, {
     header: file?.table ?? { columns: Object.keys(array.matrix ?? {}) },

@@ -1,7 +1,11 @@
 import type { NewTask } from "../../client/submit.ts";
-import { describeComments, isComment, runsItemAsCommand } from "../../core/group/command-list.ts";
+import {
+  describeComments,
+  isComment,
+  runsItemAsCommand,
+} from "../../core/group/command/command-list.ts";
+import { shellLineWithItem, typedLine } from "../../core/group/command/item-placeholder.ts";
 import { inlineItems, numbered, parseRanges, plainItem } from "../../core/group/inline-items.ts";
-import { shellLineWithItem, typedLine } from "../../core/group/item-placeholder.ts";
 import type { Items } from "../../core/group/items.ts";
 import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";

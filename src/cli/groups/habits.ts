@@ -1,8 +1,8 @@
 import type { NewTask } from "../../client/submit.ts";
+import { emptyBracesMark, itemFormsIn } from "../../core/group/command/item-placeholder.ts";
+import { assertNoneInFields, matchesAt } from "../../core/group/command/placeholder-mistakes.ts";
 import { paddingMistake } from "../../core/group/inline-items.ts";
-import { emptyBracesMark, itemFormsIn } from "../../core/group/item-placeholder.ts";
 import { variableNameOf } from "../../core/group/item-table.ts";
-import { assertNoneInFields, matchesAt } from "../../core/group/placeholder-mistakes.ts";
 import { otherLanguageOf } from "../../core/task-type/shebang.ts";
 import { invalidFlag, usage } from "../flags/read-flag.ts";
 import { sayWarnings } from "../terminal/terminal.ts";

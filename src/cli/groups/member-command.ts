@@ -1,6 +1,11 @@
 import { posix } from "node:path";
 
-import { expandLine, type Fill, fillable, joinWords } from "../../core/group/item-placeholder.ts";
+import {
+  expandLine,
+  type Fill,
+  fillable,
+  joinWords,
+} from "../../core/group/command/item-placeholder.ts";
 import type { Item } from "../../core/group/items.ts";
 import { shellWord } from "../../core/shell-word.ts";
 import { harmless } from "../../present/harmless.ts";

@@ -1,4 +1,4 @@
-import { fillSingleCommand } from "../../core/group/fill-command.ts";
+import { fillSingleCommand } from "../../core/group/command/fill-command.ts";
 import { shellLine } from "../../core/shell-word.ts";
 import type { Submission } from "../../core/spec/submission.ts";
 import { scriptVariable, typedVariable } from "../../core/task-type/command-variables.ts";

@@ -10,7 +10,7 @@ import { placeholdersIn } from "../task-type/step-controls.ts";
 import type { Step, TaskType, TypeProblem } from "../task-type/task-type.ts";
 import { readActions } from "../task-type/template-actions.ts";
 import type { LoadedType } from "../task-type/type-entry.ts";
-import { unfilledPlaceholder } from "./braces.ts";
+import { unfilledPlaceholder } from "./command/braces.ts";
 import { paddingMistake } from "./inline-items.ts";
 import type { Columns } from "./item-table.ts";
 import { neverRunProblems } from "./never-runs.ts";

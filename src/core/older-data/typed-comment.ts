@@ -1,4 +1,4 @@
-// Up to release 0.5.0, `blanket run` put the command as it was typed in a comment before the script.
+// Up to release 0.5.0, `blanket run` put the typed command in a comment before the script.
 
 const start = "# blanket run: ";
 

@@ -215,12 +215,16 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
 
 function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (!summaryMatches(row, filter) || filter.hidden?.has(row.id)) return false;
-  if (filter.automatic === !row.details?.isAutomatic) return false;
-  if (filter.groups !== undefined && isGroupRow(deps, row) !== filter.groups) return false;
-  if (filter.step !== undefined && filter.step !== row.details?.member?.step) return false;
+  if (!kindMatches(deps, row, filter)) return false;
   if (filter.retried !== undefined && isRetried(deps, row, filter) !== filter.retried) return false;
   if (filter.owners?.includes(deps.replica.rows.ownerOf(row)) === false) return false;
   return nodeMatches(deps, row, filter) && stateMatches(deps, row, filter);
+}
+
+function kindMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
+  if (filter.automatic === !row.details?.isAutomatic) return false;
+  if (filter.groups !== undefined && isGroupRow(deps, row) !== filter.groups) return false;
+  return filter.step === undefined || filter.step === row.details?.member?.step;
 }
 
 function isGroupRow({ replica }: ListingDeps, { id, finishedAt, record }: Row): boolean {

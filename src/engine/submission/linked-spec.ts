@@ -7,8 +7,8 @@ import {
   isComment,
   takesCommandLines,
   withoutComments,
-} from "../../core/group/command-list.ts";
-import { fillCommand } from "../../core/group/fill-command.ts";
+} from "../../core/group/command/command-list.ts";
+import { fillCommand } from "../../core/group/command/fill-command.ts";
 import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
 import { type ItemTable, readTable } from "../../core/group/item-table.ts";

@@ -147,7 +147,7 @@ describe("a wrong body", () => {
       { type: "a", zzzzzz: 1 },
       400,
       "FIELD_INVALID",
-      /valid fields are type, env/,
+      /valid fields are type, command, env/,
     ],
     ["a proto", '{"type":"a","__proto__":{}}', 400, "FIELD_INVALID", /unknown field "__proto__"/],
     ["a nested value", nested, 400, "ENVIRONMENT_INVALID", /^environment\.A is an object/],

@@ -1,10 +1,10 @@
 // `{2}`, `{NAME}` and `{{.NAME}}` also have meanings in regular expressions, awk, jq and Python.
 // This file decides which one a command means, or that nobody can tell.
 
-import { otherLanguageOf } from "../task-type/shebang.ts";
-import { scanShell } from "../task-type/shell-scan.ts";
-import type { Place } from "../task-type/shell-state.ts";
-import { type Columns, type Heading, variableNameOf } from "./item-table.ts";
+import { otherLanguageOf } from "../../task-type/shebang.ts";
+import { scanShell } from "../../task-type/shell-scan.ts";
+import type { Place } from "../../task-type/shell-state.ts";
+import { type Columns, type Heading, variableNameOf } from "../item-table.ts";
 
 /** The columns of a table or a matrix. Only a table has `headings`. */
 export interface Header {

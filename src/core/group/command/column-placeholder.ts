@@ -1,5 +1,5 @@
-import { BlanketError } from "../errors.ts";
-import { shellWord } from "../shell-word.ts";
+import { BlanketError } from "../../errors.ts";
+import { shellWord } from "../../shell-word.ts";
 import { asText, type Braces, bracesIn, columnFormsIn, type Header } from "./braces.ts";
 import { columnMark, emptyBracesMark, typedLine } from "./item-placeholder.ts";
 import type { Wording } from "./placeholder-mistakes.ts";
@@ -45,7 +45,7 @@ export function replaced(
   return words;
 }
 
-/** For the CLI it gives the whole command, because a shell would remove an escape outside quotes. */
+/** The CLI gets the whole command, because the user's shell would remove a bare escape. */
 function howToKeep(
   first: Braces,
   command: readonly string[],

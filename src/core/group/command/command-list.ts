@@ -1,11 +1,11 @@
 // A list whose items are command lines. Its comments are dropped at submission, and never when a
 // stored list is read, because every node must find the same items in that.
 
-import { type Environment, mergedEnvironment } from "../task-type/environment.ts";
-import { posixShellOf } from "../task-type/executor.ts";
-import { otherLanguageOf, scriptOf } from "../task-type/shebang.ts";
-import type { TaskType } from "../task-type/task-type.ts";
-import { terminatorOf } from "./item-text.ts";
+import { type Environment, mergedEnvironment } from "../../task-type/environment.ts";
+import { posixShellOf } from "../../task-type/executor.ts";
+import { otherLanguageOf, scriptOf } from "../../task-type/shebang.ts";
+import type { TaskType } from "../../task-type/task-type.ts";
+import { terminatorOf } from "../item-text.ts";
 
 /** `eval` is only a command at the start of one: `./model.py eval {}` takes a file. */
 const evalWord = String.raw`(?:^|[;&|({]|-\w*c ')[ \t]*(?:(?:then|else|do|time)[ \t]+)?eval`;

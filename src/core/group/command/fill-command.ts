@@ -1,11 +1,15 @@
 // Turns a typed command into the variables of a `bash_task`. The node does this for the field
 // `command`, and the CLI by itself, because a dry run needs no node. @see docs/arrays.md
 
-import { sameData } from "../compare.ts";
-import { withoutTypedComment } from "../older-data/typed-comment.ts";
-import { shellLine } from "../shell-word.ts";
-import { commandVariables, scriptVariable, typedVariable } from "../task-type/command-variables.ts";
-import type { Environment } from "../task-type/environment.ts";
+import { sameData } from "../../compare.ts";
+import { withoutTypedComment } from "../../older-data/typed-comment.ts";
+import { shellLine } from "../../shell-word.ts";
+import {
+  commandVariables,
+  scriptVariable,
+  typedVariable,
+} from "../../task-type/command-variables.ts";
+import type { Environment } from "../../task-type/environment.ts";
 import { asText, type Braces, bracesIn, type Header, isScript } from "./braces.ts";
 import { markColumns, replaced } from "./column-placeholder.ts";
 import { shellLineWithItem, typedLine } from "./item-placeholder.ts";
@@ -35,7 +39,7 @@ export function fillCommand(command: readonly string[], context: FillContext): F
   return { words, variables: commandVariables(script, typed) };
 }
 
-/** Whether `typedLine` means the same as the words, so that a copy of the task can start from it. */
+/** Whether `typedLine` means the same as the words, so that a copy can start from it. */
 function readsAsLine(command: readonly string[], header: Header): boolean {
   if (command.length === 1) return true;
   const inWords = placeholdersIn(command, header);

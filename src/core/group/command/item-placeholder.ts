@@ -1,8 +1,8 @@
-import { BlanketError } from "../errors.ts";
-import { shellWord } from "../shell-word.ts";
-import { otherLanguageOf } from "../task-type/shebang.ts";
-import { scanShell } from "../task-type/shell-scan.ts";
-import type { Place } from "../task-type/shell-state.ts";
+import { BlanketError } from "../../errors.ts";
+import { shellWord } from "../../shell-word.ts";
+import { otherLanguageOf } from "../../task-type/shebang.ts";
+import { scanShell } from "../../task-type/shell-scan.ts";
+import type { Place } from "../../task-type/shell-state.ts";
 import { isScript, itemForms } from "./braces.ts";
 
 // `{}` becomes a reference to a variable and never the item's text, so an item cannot run as code.

@@ -1,11 +1,11 @@
 // Placeholders and variables that would silently stay text or be empty.
 
-import { BlanketError, orUndefined } from "../errors.ts";
-import { otherLanguageOf } from "../task-type/shebang.ts";
-import { scanShell } from "../task-type/shell-scan.ts";
+import { BlanketError, orUndefined } from "../../errors.ts";
+import { otherLanguageOf } from "../../task-type/shebang.ts";
+import { scanShell } from "../../task-type/shell-scan.ts";
+import { assignedIn } from "../step-text.ts";
 import { columnFormsIn, type Header, isScript } from "./braces.ts";
 import { itemFormsIn } from "./item-placeholder.ts";
-import { assignedIn } from "./step-text.ts";
 
 /** Whether an error speaks of the CLI's flags, or of the fields of a request or a form. */
 export type Wording = "flags" | "fields";

@@ -31,7 +31,10 @@ function byLargestShare(owners: readonly OwnerHours[]): readonly OwnerHours[] {
 
 /** One series for each of the largest users, and one for all others. */
 export function hoursData(owners: readonly OwnerHours[], measure: Measure, firstDay: string) {
-  const byColor = Map.groupBy(byLargestShare(owners), (_owner, rank) => colors[rank] ?? "neutral");
+  const byColor = Map.groupBy(
+    byLargestShare(owners),
+    (_owner, rank): Legend["color"] => colors[rank] ?? "neutral",
+  );
   const series = [...byColor]
     .map(([color, all]) => ({ color, users: all.filter((each) => each[measure] > 0) }))
     .filter(({ users }) => users.length > 0);

@@ -7,9 +7,8 @@ export type Filter = readonly (readonly [name: string, value: string])[];
 
 const names = new Set(
   `ids states types node nodes search schedule parent label name step members groups retried
-  requiredTags owner mine since until createdAfter createdBefore finishedAfter finishedBefore`.split(
-    /\s+/,
-  ),
+  requiredTags owner mine since until createdAfter createdBefore
+  finishedAfter finishedBefore`.split(/\s+/),
 );
 
 export const presets = [

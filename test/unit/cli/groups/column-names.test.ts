@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 
 import { readGroupFields } from "../../../../src/cli/groups/flags.ts";
 import { habitWarnings } from "../../../../src/cli/groups/habits.ts";
-import { markColumns } from "../../../../src/core/group/column-placeholder.ts";
-import { columnMark } from "../../../../src/core/group/item-placeholder.ts";
+import { markColumns } from "../../../../src/core/group/command/column-placeholder.ts";
+import { columnMark } from "../../../../src/core/group/command/item-placeholder.ts";
 import { readTable } from "../../../../src/core/group/item-table.ts";
 import { decodeItemText } from "../../../../src/core/group/item-text.ts";
 

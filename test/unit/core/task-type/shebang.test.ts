@@ -11,8 +11,8 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { readCommand } from "../../../../src/contract/task-type/command.ts";
 import { parseTaskType } from "../../../../src/contract/task-type/file.ts";
-import { markColumns } from "../../../../src/core/group/column-placeholder.ts";
-import { shellLineWithItem } from "../../../../src/core/group/item-placeholder.ts";
+import { markColumns } from "../../../../src/core/group/command/column-placeholder.ts";
+import { shellLineWithItem } from "../../../../src/core/group/command/item-placeholder.ts";
 import { shellLine } from "../../../../src/core/shell-word.ts";
 import { evalCommand, withInterpreter } from "../../../../src/core/task-type/shebang.ts";
 import { planCommand } from "../../../../src/engine/execution/run-plan.ts";

@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
-import { commandToCopy } from "../../../../src/core/group/fill-command.ts";
+import { commandToCopy } from "../../../../src/core/group/command/fill-command.ts";
 import { commandText } from "../../../../src/present/task-name.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
