@@ -105,7 +105,9 @@ function callInsertions(script: string, call: PlacedCall, isKillable: boolean): 
   // Bash forgets PIPESTATUS when `eval` returns. A space would extend the end of a here-document.
   if (evaluation && call.program === "eval") {
     const at = start + evaluation.index + evaluation[0].length;
-    insertions.push({ at, text: `${evaluation[1] ? "" : " "}"\${blanket_tail-}"` });
+    // Without code, `eval` succeeds. The tail alone would keep the status from before it.
+    const tail = `"\${${evaluation[2]}:+\${blanket_tail-}}"`;
+    insertions.push({ at, text: evaluation[1] ? tail : ` ${tail}` });
   }
   // Such a loop runs no EXIT trap.
   if (isLoopInSubshell) insertions.push({ at: start, text: `${keepStatus} && ${doNothing}; ` });

@@ -73,6 +73,7 @@ const cases = [
   ["while read x; do :; done < missing; echo b", "the redirection of a loop or a block failed"],
   ["echo a | cat; let x=1; { echo a; } > no/file; echo b", "the redirection"],
   [`command="${crash} | cat"; eval $command; echo b`, "sh failed on line 1"],
+  ['false || eval "$NOTHING" || echo lost; false || eval $NOTHING; echo b'],
   [`command='cat <<E\na\nE'; eval "$command"; eval "cat <<E\nb\nE"`],
   // Bash skips the rest of a top-level command after an error in an expansion.
   ["true\nx=$((08+1)); echo a\necho b", "bash abandoned the command on line 2"],
