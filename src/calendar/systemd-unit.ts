@@ -13,6 +13,16 @@ export function isSystemdUnit(text: string): boolean {
   return linesOf(text).some((line) => /^\[(?:Unit|Timer|Service)\]$/.test(line));
 }
 
+/** Whether the text has more than one timer or service. `systemctl cat` names each drop-in file. */
+export function hasSeveralJobs(text: string): boolean {
+  const lines = linesOf(text);
+  return ["Timer", "Service"].some((section) => {
+    const dropIn = new RegExp(String.raw`^# /.*${section.toLowerCase()}\.d/.*\.conf$`, "gm");
+    const sections = lines.filter((line) => line === `[${section}]`).length;
+    return sections - (text.match(dropIn)?.length ?? 0) > 1;
+  });
+}
+
 /** The text may be several files in a row. An empty value clears the earlier ones. */
 export function parseUnit(text: string): Unit {
   const unit = new Map<string, string[]>();

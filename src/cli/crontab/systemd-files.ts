@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { homedir, hostname } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 
-import { parseUnit } from "../../calendar/systemd-unit.ts";
+import { hasSeveralJobs, parseUnit } from "../../calendar/systemd-unit.ts";
 import type { Client } from "../../client/client.ts";
 import { BlanketError, errnoOf, orUndefined } from "../../core/errors.ts";
 import { slug } from "../../core/schedule/imported-name.ts";
@@ -31,6 +31,10 @@ export async function adviseOnUnits(units: Units, client: Pick<Client, "status">
     if (timers.has(timer)) continue;
     timers.add(timer);
     const isNamed = unitEnding.test(file);
+    if (!isNamed && hasSeveralJobs(text)) {
+      const message = `${shown(file)} has several systemd timers or services; pass the .timer files themselves, or one timer with its service at a time.`;
+      throw new BlanketError("COMMAND_INVALID", message, { units: [shown(file)] });
+    }
     const name = isNamed ? slug(basename(file).replace(unitEnding, "")) : "NAME";
     const home = homedir();
     const isForUser = timer.includes("/systemd/user/");

@@ -3,7 +3,12 @@ import { execFileSync } from "node:child_process";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { isSystemdUnit, parseUnit, wordsOf } from "../../../src/calendar/systemd-unit.ts";
+import {
+  isSystemdUnit,
+  hasSeveralJobs,
+  parseUnit,
+  wordsOf,
+} from "../../../src/calendar/systemd-unit.ts";
 import { replacementOf } from "../../../src/cli/crontab/timer-commands.ts";
 
 const envFiles = { "/a.env": "# B=1\n A=nas\n", "/closed.env": undefined };
@@ -88,4 +93,13 @@ test("quoted words are read back, and no text breaks the reader", async () => {
       expect(replace("[Service]", ...lines).commands).toHaveLength(1);
     }),
   );
+});
+
+test("several timers in one text are not read as one, unlike a timer with its drop-in", () => {
+  const timer = "# /etc/systemd/system/a.timer\n[Timer]\nOnCalendar=daily\n";
+  const service = "# /etc/systemd/system/a.service\n[Service]\nExecStart=/bin/a\n";
+  const dropIn = "# /etc/systemd/system/a.timer.d/override.conf\n[Timer]\nOnCalendar=weekly\n";
+  expect(hasSeveralJobs(timer + dropIn + service)).toBe(false);
+  expect(hasSeveralJobs(timer + dropIn + timer.replace("a.timer", "b.timer"))).toBe(true);
+  expect(hasSeveralJobs(timer + service + service)).toBe(true);
 });
