@@ -1,4 +1,4 @@
-/** `If-Match` on the edit of a schedule, with a whole engine behind REST. Its clock stands still. */
+/** `If-Match` on the edit of a schedule, with a whole engine whose clock stands still. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { type Client, createClient } from "../../src/client/client.ts";

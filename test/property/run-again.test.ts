@@ -233,7 +233,7 @@ it("submits the same task, once it has what it asks for", async () => {
     const draft = withChanges({ shape: submitShape, current }, {});
     const asked = Object.keys(submissionOf(draft, type).problems);
     const submission = submissionOf(answered(draft, asked, body, items), type);
-    // A hidden value that is empty, or is itself a mask, cannot be entered. The form goes on asking.
+    // A hidden value that is empty, or is itself a mask, cannot be entered.
     const isUntypable = (field: string) => ["", "***"].includes(body.environment[field.slice(1)]);
     const left = Object.keys(submission.problems);
     expect(left.filter((field) => !isUntypable(field))).toEqual([]);

@@ -18,7 +18,7 @@ export interface RequestOptions {
 }
 
 /**
- * Returns a successful response. `body` is sent as JSON, unless it is a blob, which has its own type.
+ * Returns a successful response. `body` is sent as JSON, unless it is a blob.
  * @throws the node's error, or NODE_UNREACHABLE
  */
 export async function open(

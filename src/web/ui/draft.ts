@@ -21,7 +21,7 @@ export interface Draft<Form> {
   readonly isRestored: boolean;
   /** The labels of the changed fields. */
   readonly changed: readonly string[];
-  /** The labels of those that storage could not keep. The form must not be sent while it has any. */
+  /** The labels of those that storage could not keep. The form must not be sent with any. */
   readonly lost: readonly string[];
   /** The fields that someone else has changed too, with their current values. The same holds. */
   readonly conflicts: readonly { readonly label: string; readonly value: unknown }[];

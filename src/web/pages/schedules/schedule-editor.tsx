@@ -128,6 +128,15 @@ interface Saving {
 /** An error's field `name` usually means the schedule's name. */
 const faultyOptions = scheduleOptions.filter((name) => name !== "name");
 
+function refusalOf(failure: unknown, form: ScheduleForm): Saving {
+  // The draft's notice lists the conflicts, once the schedule has loaded again.
+  if (isChanged(failure)) return {};
+  if (isUnknown(failure))
+    return { error: new Error("Nothing was saved, because the schedule was deleted.") };
+  const problems = optionProblems(failure, form.options, faultyOptions);
+  return problems ? { problems } : { error: failure };
+}
+
 interface EditorProps {
   readonly draftName: string;
   /** The form without the user's changes. */
@@ -167,12 +176,8 @@ function Editor({ draftName, initial, stored, refresh, copy }: EditorProps) {
       draft.release();
       route(link("schedules", name));
     } catch (failure) {
-      const found = optionProblems(failure, form.options, faultyOptions);
-      // The notices explain these, once the page has the schedule's new state.
-      const isOutdated = isChanged(failure) || isUnknown(failure);
-      if (isOutdated) refresh?.();
-      const refusal = found ? { problems: found } : { error: failure };
-      setSaving({ refusedAt: performance.now(), ...(!isOutdated && refusal) });
+      if (isChanged(failure) || isUnknown(failure)) refresh?.();
+      setSaving({ refusedAt: performance.now(), ...refusalOf(failure, form) });
     }
   }
 

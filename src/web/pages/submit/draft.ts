@@ -42,7 +42,7 @@ export interface Draft {
   readonly secrets: readonly VariableRow[];
   /** Set for the copy of an array, whose items the node does not report. */
   readonly needsItems?: boolean;
-  /** The original's options that a text cannot express. Each applies while its text is unchanged. */
+  /** The original's options that a text cannot express. Each applies until its text changes. */
   readonly exact?: Readonly<Partial<Record<OptionName, ExactOption>>>;
 }
 

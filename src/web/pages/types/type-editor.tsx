@@ -106,13 +106,13 @@ function Editor({
   );
   // The origin of a removed type stays as it was, so only the dry run shows the removal.
   useLayoutEffect(() => check.data && setRemoved(check.data.result === "created"), [check.data]);
-  const isBlocked = saved.conflicts.length > 0 || saved.lost.length > 0;
 
   return (
     <>
       <FileNotice origin={origin} />
+      {/* The list of problems asks for each hidden value that the draft has lost. */}
       <DraftNotice
-        draft={saved}
+        draft={{ ...saved, lost: [] }}
         conflict="The type was changed or removed since you started this draft. Applying the draft would undo that, so review the listed changes first."
       />
       <div class="types-split types-editor">
@@ -147,7 +147,7 @@ function Editor({
             isKept={draft.keepsFiles}
             onKept={(keepsFiles) => change({ keepsFiles })}
           />
-          <Buttons apply={isBlocked ? undefined : apply} saved={saved} />
+          <Buttons apply={saved.conflicts.length > 0 ? undefined : apply} saved={saved} />
         </div>
       </div>
     </>
