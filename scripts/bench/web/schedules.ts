@@ -70,6 +70,8 @@ async function addSchedules(node: BenchNode, count: number): Promise<void> {
         title: `Job ${index}`,
         when,
         timezone: "Europe/Berlin",
+        // The runs below are started without waiting for each other.
+        overlap: "allow",
         task: { type: noopType },
       };
       await send(`job-${index}`, { method: "PUT", body: JSON.stringify(schedule) });
