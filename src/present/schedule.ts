@@ -67,6 +67,14 @@ export function conditionOf(schedule: ScheduleView): (typeof conditions)[number]
   }
 }
 
+/** Whether someone has to look at it. `doctor` warns of the same schedules. */
+export function isInTrouble(schedule: ScheduleView): boolean {
+  const condition = conditionOf(schedule);
+  // Nobody chose this pause.
+  if (condition === "paused") return schedule.cause === "file-gone";
+  return condition === "held" || condition === "stuck" || condition === "failing";
+}
+
 /** What to do. A node that does not know a voter of a HELD schedule sends no advice. */
 export function adviceFor({ state, advice, voters }: ScheduleView): readonly string[] {
   if (state !== "HELD") return advice ?? [];

@@ -70,7 +70,9 @@ test("the schedule list keeps its search, order, added rows and row", async ({ o
   await each("PUT", { when: "@yearly", task: { type: "echo_task" } });
   const page = await open("schedules");
   await page.getByLabel("Search schedules").fill("place-");
-  await page.getByRole("button", { name: "Schedule", exact: true }).click();
+  const heading = page.getByRole("button", { name: "Schedule", exact: true });
+  await heading.click();
+  await heading.click();
   await page.getByRole("button", { name: "Show more schedules" }).click();
   await expectReturnTo(page.getByRole("table").getByRole("link", { name: /^place-1$/ }));
 

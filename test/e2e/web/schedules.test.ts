@@ -164,3 +164,27 @@ test("a draft is announced, and overwrites no other edit", smoke, async ({ open,
   await page.waitForURL("**/ui/schedules/ui-drafted");
   expect(await stored()).toMatchObject({ when: "@monthly", task: task("echo rescued") });
 });
+
+test("a filter finds a schedule whose type has changed", smoke, async ({ open, node }) => {
+  const type = "ui-strict";
+  const paths = ["/schedule/ui-strict-broken", "/schedule/ui-strict-fine", `/task_type/${type}`];
+  onTestFinished(async () => {
+    for (const path of paths) await node.request("DELETE", path);
+  });
+  await node.request("PUT", `/task_type/${type}`, { command: "true" });
+  await node.request("PUT", "/schedule/ui-strict-broken", { when: "@every 1s", task: { type } });
+  await node.request("PUT", "/schedule/ui-strict-fine", {
+    title: "Report failing disks",
+    when: "@yearly",
+    task: { type: "echo_task" },
+  });
+  const environment = { required: [{ name: "REGION" }] };
+  await node.request("PUT", `/task_type/${type}`, { command: "true", environment });
+
+  const page = await open("schedules?q=ui-strict");
+  await page.getByRole("button", { name: "In trouble 1" }).click();
+  await page.waitForURL(/state=trouble/);
+  await page.getByText("Report failing disks").waitFor({ state: "detached" });
+  await page.getByRole("link", { name: "ui-strict-broken", exact: true }).waitFor();
+  await expectAccessible(page);
+});

@@ -5,12 +5,19 @@ import { nameEntries } from "../../../src/cli/crontab/name-entries.ts";
 import { renderSchedules } from "../../../src/cli/schedule/render-list.ts";
 import { parseSchedule } from "../../../src/contract/rest/schedule.ts";
 import { toEditableTask } from "../../../src/core/schedule/cron-wrapper.ts";
+import { troubleCauses } from "../../../src/core/schedule/trouble.ts";
 import { toDefinitionView, privateSchedule } from "../../../src/core/schedule/view.ts";
 import { maskSecrets } from "../../../src/core/task-type/mask.ts";
+import { scheduleFindings } from "../../../src/present/health/cluster.ts";
 import { scriptText } from "../../../src/present/schedule.ts";
 import { bodyOfCopy, copyOf } from "../../../src/web/pages/schedules/copy.ts";
 import { formOf, patchOf } from "../../../src/web/pages/schedules/form.ts";
-import { matching, parseOrder, sorted } from "../../../src/web/pages/schedules/list-order.ts";
+import {
+  matching,
+  parseOrder,
+  parseStateFilter,
+  sorted,
+} from "../../../src/web/pages/schedules/list-order.ts";
 
 function view(name, body = {}, more = {}) {
   const { definition, task } = parseSchedule({ when: "@daily", task: { type: "plain" }, ...body });
@@ -35,13 +42,46 @@ test("a title is one private line, and an empty one is none", () => {
     expect(() => view("a", { title })).toThrow(/title/);
 });
 
-test("lists find and sort by title and health", () => {
+test("lists find by title, and sort by title and health", () => {
   const failed = { recentRuns: [{ state: "ERROR", finishedAt: null }], typicalDuration: 1 };
   const all = [view("a", { title: "Disk 10" }, failed), view("b", { title: "disk 9\u202E" })];
   const first = (order) => sorted(all, parseOrder(order))[0].name;
   expect(["toString", "state", "takes", "-takes"].map(first)).toEqual(["b", "a", "a", "a"]);
-  expect(matching(all, "FAILING disk")).toEqual([all[0]]);
+  expect(first("")).toBe("a");
+  expect(matching(all, "10 DISK")).toEqual([all[0]]);
   expect(renderSchedules(all, { now: 0 })).toMatch(/ACTIVE,failing.*Disk 10[^\u202E]*$/);
+});
+
+test("the search reads a title, and the filter reads the state", () => {
+  const healthy = view("a", { title: "Report failing disks" });
+  const failing = view("b", {}, { recentRuns: [{ state: "ERROR" }] });
+  const refused = view("c", {}, { cause: "refused", reason: "REGION is required" });
+  const all = [healthy, failing, refused];
+  expect(matching(all, "failing")).toEqual([healthy]);
+  expect(all.filter(parseStateFilter("trouble").matches)).toEqual([failing, refused]);
+  expect(all.filter(parseStateFilter("active").matches)).toEqual([healthy]);
+  expect(all.filter(parseStateFilter("unknown").matches)).toEqual(all);
+});
+
+test("a schedule is in trouble exactly if doctor warns of it", () => {
+  const statuses = [
+    ...troubleCauses.map((cause) => ({ state: "ACTIVE", cause, reason: "why" })),
+    { state: "ACTIVE", cause: null },
+    { state: "HELD", cause: "quorum", reason: "why" },
+    { state: "PAUSED", cause: "file-gone", reason: "why" },
+    { state: "PAUSED", cause: null, reason: "why" },
+    { state: "FINISHED", cause: null, reason: "why" },
+  ];
+  for (const status of statuses) {
+    for (const state of ["SUCCESS", "ERROR", "STOPPED"]) {
+      const schedule = view("a", {}, { ...status, recentRuns: [{ state }] });
+      const isWarned = scheduleFindings([schedule]).some(({ severity }) =>
+        ["bad", "warning"].includes(severity),
+      );
+      const isListed = parseStateFilter("trouble").matches(schedule);
+      expect({ status, state, isListed }).toEqual({ status, state, isListed: isWarned });
+    }
+  }
 });
 
 test("a copy keeps uploads and the pause, and no import prunes it", () => {

@@ -1,10 +1,11 @@
-// The search and the sort orders of the list.
+// The search, the filters and the sort orders of the list.
 
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import {
   conditionOf,
   conditions,
   expectedTicks,
+  isInTrouble,
   scheduledText,
 } from "../../../present/schedule.ts";
 
@@ -13,6 +14,7 @@ const timeOf = (at: string | undefined) => (at === undefined ? null : Date.parse
 /** Null comes last in both directions. Equal values are ordered by title or name. */
 const sortValues = {
   name: () => 0,
+  trouble: (schedule) => (isInTrouble(schedule) ? 0 : 1),
   state: (schedule) => conditions.indexOf(conditionOf(schedule)),
   last: ({ recentRuns }) => timeOf(recentRuns[0]?.scheduledAt),
   takes: ({ typicalDuration }) => typicalDuration,
@@ -24,8 +26,9 @@ export interface Order {
   readonly isDescending: boolean;
 }
 
-/** Reads `next` or `-next`. An unknown key sorts by name. */
-export function parseOrder(text = ""): Order {
+/** Reads `next` or `-next`. No key puts those in trouble first, and an unknown one sorts by name. */
+export function parseOrder(text: string): Order {
+  if (text === "") return { key: "trouble", isDescending: false };
   const key = text.replace(/^-/, "");
   if (!Object.hasOwn(sortValues, key)) return { key: "name", isDescending: false };
   return { key: key as Order["key"], isDescending: key !== text };
@@ -61,16 +64,30 @@ export function matching(
   if (words === null) return schedules;
   return schedules.filter((schedule) => {
     const { name, title, when, description, owner } = schedule;
-    const fields = [
-      name,
-      title,
-      when,
-      description,
-      owner,
-      conditionOf(schedule),
-      scheduledText(schedule),
-    ];
+    const fields = [name, title, when, description, owner, scheduledText(schedule)];
     const text = fields.join(" ").toLowerCase();
     return words.every((word) => text.includes(word));
   });
+}
+
+export interface StateFilter {
+  /** The value of the parameter `state`. */
+  readonly state: string;
+  readonly label: string;
+  readonly matches: (schedule: ScheduleView) => boolean;
+}
+
+const everyState: StateFilter = { state: "", label: "All", matches: () => true };
+
+export const stateFilters: readonly StateFilter[] = [
+  everyState,
+  { state: "trouble", label: "In trouble", matches: isInTrouble },
+  { state: "active", label: "Active", matches: (each) => conditionOf(each) === "active" },
+  { state: "paused", label: "Paused", matches: (each) => conditionOf(each) === "paused" },
+  { state: "finished", label: "Finished", matches: (each) => conditionOf(each) === "finished" },
+];
+
+/** An unknown state does not filter. */
+export function parseStateFilter(text: string): StateFilter {
+  return stateFilters.find(({ state }) => state === text) ?? everyState;
 }

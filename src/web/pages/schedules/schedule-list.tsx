@@ -14,7 +14,14 @@ import { Empty, Loaded } from "../../ui/states.tsx";
 import { OwnerCell } from "../../ui/task-table.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
 import { DuplicateLink, PauseAction } from "./actions.tsx";
-import { matching, type Order, parseOrder, sorted } from "./list-order.ts";
+import {
+  matching,
+  type Order,
+  parseOrder,
+  parseStateFilter,
+  sorted,
+  stateFilters,
+} from "./list-order.ts";
 import { onRuns } from "./on-runs.ts";
 import { capitalized, OutcomeStrip, ScheduleBadge } from "./parts.tsx";
 import { Timeline } from "./timeline.tsx";
@@ -27,9 +34,15 @@ function useOrder() {
   return [parseOrder(sort), setSort] as const;
 }
 
+function useStateFilter() {
+  const [state, setState] = useParameter("state");
+  return [parseStateFilter(state), setState] as const;
+}
+
 export function ScheduleList() {
   const query = useQuery("GET /schedule/", {}, { on: onRuns });
   const [search, setSearch] = useParameter("q");
+  const [filter] = useStateFilter();
   const searchBox = query.data?.length !== 0 && (
     <input
       type="search"
@@ -67,7 +80,8 @@ export function ScheduleList() {
             </Card>
           ) : (
             <>
-              {search.trim() === "" && <Timeline schedules={schedules} />}
+              <States found={matching(schedules, search)} />
+              {search.trim() === "" && filter.state === "" && <Timeline schedules={schedules} />}
               <Table schedules={schedules} />
             </>
           )
@@ -77,12 +91,40 @@ export function ScheduleList() {
   );
 }
 
+/** The counts are of the schedules that the search has `found`. */
+function States({ found }: { readonly found: readonly ScheduleView[] }) {
+  const [chosen, setState] = useStateFilter();
+  return (
+    <div class="segments schedules-states" role="group" aria-label="States">
+      {stateFilters.map((filter) => {
+        const { state, label, matches } = filter;
+        const count = found.filter(matches).length;
+        const isAlarming = state === "trouble" && count > 0;
+        return (
+          <button
+            key={state}
+            type="button"
+            aria-pressed={filter === chosen}
+            onClick={() => setState(state)}
+          >
+            {label}{" "}
+            <span class={isAlarming ? "badge" : "count number"} data-tone="danger">
+              {countText(count)}
+            </span>
+          </button>
+        );
+      })}
+    </div>
+  );
+}
+
 function Table({ schedules }: { readonly schedules: readonly ScheduleView[] }) {
   const [search] = useParameter("q");
   const [order] = useOrder();
+  const [filter] = useStateFilter();
   const [rowsMax, setRowsMax] = useNumberParameter("rows", firstRows);
   const showsOwner = hasSeveralOwners(schedules);
-  const found = sorted(matching(schedules, search), order);
+  const found = sorted(matching(schedules, search).filter(filter.matches), order);
   if (found.length === 0)
     return (
       <Card>

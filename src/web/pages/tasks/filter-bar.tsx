@@ -130,7 +130,7 @@ function Presets({ filter, counts }: Required<Omit<FilterBarProps, "owners">>) {
           >
             {preset.label}
             {count !== undefined && (
-              <span class="tasks-count number">
+              <span class="count number">
                 {count < 10_000 ? count.toLocaleString("en") : compact.format(count)}
               </span>
             )}
