@@ -33,7 +33,7 @@ const exactTime = new Intl.DateTimeFormat(undefined, {
 export function TaskTable({ tasks, hidesNode, showsIds }: TaskTableProps) {
   const showsOwner = hasSeveralOwners(tasks);
   return (
-    <table class="table task-table">
+    <table class="table task-table stacked">
       <thead>
         <tr>
           <th class={showsIds ? "wide-only" : undefined}>State</th>
@@ -51,7 +51,7 @@ export function TaskTable({ tasks, hidesNode, showsIds }: TaskTableProps) {
             <td class={showsIds ? "wide-only" : undefined}>
               <StateBadge state={task.state} />
             </td>
-            <td class="task-table-name">
+            <td class="task-table-name stacked-title">
               <TaskSummary task={task} />
             </td>
             {showsIds && <td class="muted mono">{task.id.slice(0, 8)}</td>}
@@ -89,7 +89,7 @@ interface TaskSummaryProps {
   readonly hidesGroup?: boolean;
 }
 
-/** One line: a link to the task, followed by its progress or the reason for its state. */
+/** One line, except on a phone: a link to the task, followed by its progress or the reason for its state. */
 export function TaskSummary({ task, tabIndex, hidesGroup }: TaskSummaryProps) {
   const name = task.parent === null ? taskName(task) : memberName(task);
   const note = noteOf(task);

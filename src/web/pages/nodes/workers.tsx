@@ -90,13 +90,13 @@ function WorkerTable(props: {
   const sorted = workers.toSorted((a, b) => a.node.localeCompare(b.node, "en", { numeric: true }));
   return (
     <>
-      <table class="table nodes-workers">
+      <table class="table nodes-workers stacked">
         <thead>
           <tr>
             <th>State</th>
             <th>Worker</th>
             {only === undefined && <th class="wide-only">Node</th>}
-            <th class="wide-only">Task</th>
+            <th>Task</th>
             <th class="wide-only number" title="100% is one core">
               CPU
             </th>
@@ -163,7 +163,7 @@ function WorkerRow(props: {
         )}
       </td>
       {hasNode && <td class="muted wide-only">{worker.node}</td>}
-      <td class="nodes-task wide-only">
+      <td class="nodes-task">
         {task && <TaskSummary task={task} />}
         {!task && worker.task && (
           <a class="mono" href={link("tasks", worker.task)}>

@@ -12,14 +12,14 @@ export function Owners() {
       isFlush
       actions={<small class="muted">Without deleted tasks, updated every minute</small>}
     >
-      <table class="table">
+      <table class="table overview-owners">
         <thead>
           <tr>
             <th>Owner</th>
             <th class="number">Running</th>
             <th class="number">Waiting</th>
-            <th class="number wide-only">CPU hours</th>
-            <th class="number wide-only">GPU hours</th>
+            <th class="number">CPU hours</th>
+            <th class="number">GPU hours</th>
           </tr>
         </thead>
         <tbody>
@@ -36,8 +36,8 @@ export function Owners() {
               </td>
               <td class="number">{count(running)}</td>
               <td class="number">{count(waiting)}</td>
-              <td class="number wide-only">{cpuHours.toFixed(2)}</td>
-              <td class="number wide-only">{gpuHours.toFixed(2)}</td>
+              <td class="number">{cpuHours.toFixed(2)}</td>
+              <td class="number">{gpuHours.toFixed(2)}</td>
             </tr>
           ))}
         </tbody>

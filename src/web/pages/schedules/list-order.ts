@@ -26,7 +26,7 @@ export interface Order {
   readonly isDescending: boolean;
 }
 
-/** Reads `next` or `-next`. No key puts those in trouble first, and an unknown one sorts by name. */
+/** Reads `next` or `-next`. Without a key, trouble comes first. An unknown key sorts by name. */
 export function parseOrder(text: string): Order {
   if (text === "") return { key: "trouble", isDescending: false };
   const key = text.replace(/^-/, "");

@@ -134,7 +134,7 @@ function Table({ schedules }: { readonly schedules: readonly ScheduleView[] }) {
   return (
     <>
       <Card isFlush>
-        <table class="table schedules-table">
+        <table class="table schedules-table stacked">
           <thead>
             <tr>
               <Heading by="name" label="Schedule" />
@@ -195,7 +195,7 @@ function Row(props: { readonly schedule: ScheduleView; readonly showsOwner: bool
   const task = scheduledText(schedule);
   return (
     <tr>
-      <td class="schedules-text">
+      <td class="schedules-text stacked-title">
         <a class="truncate" href={link("schedules", name)} title={title && `${title} (${name})`}>
           {title ?? name}
         </a>

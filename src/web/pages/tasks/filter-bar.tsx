@@ -50,6 +50,7 @@ export function FilterBar({ filter, owners, counts }: FilterBarProps) {
           value={valueOf(filter, "search")}
           onChange={(search) => route(hrefOf(changed(filter, { search })), true)}
         />
+        <Unfold />
         <Choice label="Type" route="GET /task_type/" {...choice("types")} />
         {!isRestricted() && <Choice label="Node" route="GET /node/" {...choice("node")} />}
         {!isRestricted() && (
@@ -92,6 +93,22 @@ export function FilterBar({ filter, owners, counts }: FilterBarProps) {
           ))}
       </div>
     </div>
+  );
+}
+
+/** Only a phone has this button. The styles hide the unused filters beside it. */
+function Unfold() {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <button
+      type="button"
+      class="button tasks-unfold"
+      aria-expanded={isOpen}
+      onClick={() => setOpen(!isOpen)}
+    >
+      Filters
+      <Icon name="chevron" />
+    </button>
   );
 }
 

@@ -77,6 +77,7 @@ function Table({ list, showsOwner }: { readonly list: List; readonly showsOwner:
       aria-label="Tasks"
       data-shared={showsOwner}
       aria-rowcount={lines + 1}
+      style={{ "--line": `${linePx.value}px` }}
     >
       <HeaderRow>{can("submit") && lines > 0 && <SelectAll list={list} />}</HeaderRow>
       <div
@@ -157,8 +158,8 @@ function Footer({ list: { rows, counts, lines } }: { readonly list: List }) {
     <div class="tasks-footer muted">
       <span class="truncate">
         {counts !== undefined && tasksText(counts.matching)}
-        {lines === linesMax &&
-          `. Filter the list to see more than the newest ${linesMax.toLocaleString("en")}.`}
+        {lines === linesMax() &&
+          `. Filter the list to see more than the newest ${linesMax().toLocaleString("en")}.`}
         {isFailing && (
           <span role="alert">. Could not update the list: {messageOf(rows.error)}</span>
         )}

@@ -22,7 +22,7 @@ export function useLineFocus(scroller: RefObject<HTMLElement | null>): (line: nu
     const element = scroller.current;
     if (!element) return;
     wanted.current = line;
-    // The header covers one more line.
+    // The header covers up to one more line.
     const lowest = (line + 2) * linePx.value - element.clientHeight;
     element.scrollTop = Math.min(line * linePx.value, Math.max(element.scrollTop, lowest));
     focus();

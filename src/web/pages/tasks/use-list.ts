@@ -61,7 +61,7 @@ export function useList(filter: Filter): List {
   const folds = useFolds(rows.data, isHeld);
   const length = rows.data ? lengthOf(rows.data, counts ? counts.matching - counts.newer : 0) : 0;
   const lines = Math.min(
-    linesMax,
+    linesMax(),
     folds.list.reduce((sum, { size }) => sum + size, length),
   );
   useLayoutEffect(

@@ -8,10 +8,18 @@ import {
 import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
-/** The height of `.tasks-row`. */
-export const linePx = signal(40);
+const phone = matchMedia("(width < 760px)");
+/** On a phone, a name wraps onto up to three lines. */
+const currentLinePx = () => (phone.matches ? 60 : 40);
+
+/** The height of a line. All have the same, so that a position follows from a line's number. */
+export const linePx = signal(currentLinePx());
+phone.addEventListener("change", () => (linePx.value = currentLinePx()));
+
 /** Firefox ignores heights above 17.8 million pixels. */
-export const linesMax = 400_000;
+export function linesMax(): number {
+  return Math.floor(16_000_000 / linePx.value);
+}
 /** The virtualizer lays out all lines when their number changes, so that number moves in steps. */
 const linesStep = 2_000;
 
@@ -44,6 +52,7 @@ export function useVirtualLines(
   useLayoutEffect(() => virtualizer._didMount(), []);
   useLayoutEffect(() => virtualizer._willUpdate());
   // oxlint-enable no-underscore-dangle
+  useLayoutEffect(() => virtualizer.measure(), [linePx.value]);
   const lines = virtualizer.getVirtualIndexes();
   return {
     from: lines[0] ?? 0,
