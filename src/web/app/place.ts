@@ -36,7 +36,7 @@ export function keepPlaces(): void {
 
   function arrive(): void {
     const known = (history.state as { readonly key?: string } | null)?.key;
-    const key = known ?? Math.random().toString(36).slice(2);
+    const key = known ?? newKey();
     if (known === undefined) replace({ key }, "");
     const place = storedPlaces().get(key);
     visit.value = { key, place };
@@ -45,9 +45,9 @@ export function keepPlaces(): void {
   }
 
   // The router announces no navigation before it happens, and erases the state of an entry.
-  history.pushState = (state, unused, url) => {
+  history.pushState = (_state, unused, url) => {
     leave();
-    push(state, unused, url);
+    push({ key: newKey() }, unused, url);
     arrive();
   };
   history.replaceState = (_state, unused, url) => replace(history.state, unused, url);
@@ -57,6 +57,11 @@ export function keepPlaces(): void {
   });
   addEventListener("pagehide", leave);
   arrive();
+}
+
+/** `crypto.randomUUID` is missing on a page without TLS. */
+function newKey(): string {
+  return Math.random().toString(36).slice(2);
 }
 
 function leave(): void {
