@@ -106,6 +106,9 @@ test("a sweep keeps its order, and a task's tabs share the attempt", async ({ op
     if (name !== "Details") await poll(() => attempt.inputValue()).toBe("1");
     if (name === "Files") await page.getByRole("link", { name: "attempt-1" }).waitFor();
   }
+  await page.getByLabel("Search the log").fill("no such word");
+  await page.reload();
+  await page.getByText("No matches").waitFor();
   await page.evaluate((steps) => history.go(-steps), tabs.length + 1);
   await poll(() => members.allInnerTexts()).toEqual(["#3", "#2", "#1"]);
 });

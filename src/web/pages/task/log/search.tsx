@@ -2,6 +2,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 
 import { limits } from "../../../../core/limits.ts";
 import { shownPattern } from "../../../../core/log/shown.ts";
+import { useParameter } from "../../../app/parameters.ts";
 import { Icon } from "../../../ui/icon.tsx";
 import { lineAt } from "./buffer.ts";
 import type { LogFeed } from "./feed.ts";
@@ -15,7 +16,7 @@ const typingPauseMs = 200;
 
 /** Has the node search the whole log, and moves the feed to the current match. */
 export function useSearch(choice: LogChoice, feed: LogFeed, isLive: boolean) {
-  const [text, setText] = useState("");
+  const [text, setText] = useParameter("q");
   const [, redraw] = useState({});
   const pattern = useMemo(() => (text === "" ? undefined : shownPattern(text)), [text]);
   const searcher = useMemo(
