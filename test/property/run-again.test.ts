@@ -3,7 +3,7 @@
  * Method: random tasks go to a whole engine. The form's own code copies each from its view, gets
  * the answers to exactly what it asks for, and submits the copy.
  */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import * as fc from "fast-check";
@@ -209,6 +209,33 @@ function comparable(task: TaskView) {
     group: { kind, total, maxParallel, maxFailures, pack, gang },
   };
 }
+
+it("submits the same script for a command, with or without placeholders", async () => {
+  writeFileSync(join(world.types, "bash_task.toml"), readFileSync("task-types/bash_task.toml"));
+  const type = formType((await served.ask("GET", "/task_type/bash_task")).json());
+  const word = oneOf(
+    "{}",
+    "{LR}",
+    "{1}",
+    "'a {}'",
+    "{#}.png",
+    "\\{}",
+    "${LR}",
+    "a:***@b",
+    "\n# {x}",
+  );
+  const command = fc.array(word, { maxLength: 3 }).map((words) => ["echo", ...words].join(" "));
+  const property = fc.asyncProperty(command, group, async (line, { items, ...members }) => {
+    const original = await post({ type: "bash_task", command: line, tags: ["far"], ...members });
+    fc.pre(original.code === undefined);
+    const draft = draftOf(original, type, []);
+    expect(draft.values.get("DEFAULT_COMMAND")).toBe(line);
+    const asked = Object.keys(submissionOf(draft, type).problems);
+    const copy = await post(requestBody(submissionOf(answered(draft, asked, {}, items), type)));
+    expect(comparable(copy)).toEqual(comparable(original));
+  });
+  await fc.assert(property, { numRuns: Number(process.env["BLANKET_RUNS"] ?? 50) });
+});
 
 it("submits the same task, once it has what it asks for", async () => {
   const counts = { unasked: 0, asked: 0 };

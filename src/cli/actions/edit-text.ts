@@ -2,6 +2,7 @@ import type { TaskChanges } from "../../client/edit.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { userFieldViewNames } from "../../core/spec/user-fields.ts";
+import { editableVariables } from "../../core/task-type/command-variables.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -17,7 +18,11 @@ ${JSON.stringify(fieldsOf(task), undefined, 2)}
 
 function fieldsOf(task: TaskView): Fields {
   const options = userFieldViewNames.map((name) => [name, task[name]] as const);
-  return { environment: task.defaultEnv, tags: task.tags, ...Object.fromEntries(options) };
+  return {
+    environment: editableVariables(task.defaultEnv),
+    tags: task.tags,
+    ...Object.fromEntries(options),
+  };
 }
 
 /**

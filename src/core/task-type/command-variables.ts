@@ -29,6 +29,13 @@ export function typedCommandOf(variables: Variables): string | undefined {
   return variables[typedVariable] ?? commandInComment(script) ?? script;
 }
 
+/** For an editor, which shows only the script that runs. */
+export function editableVariables({ [typedVariable]: _typed, ...others }: Variables): Variables {
+  const script = others[scriptVariable];
+  if (script === undefined) return others;
+  return { ...others, [scriptVariable]: withoutTypedComment(script) };
+}
+
 /**
  * Completes an edit of the variables, so that no title describes a script that has been replaced.
  * @throws FIELD_INVALID

@@ -200,6 +200,40 @@ test("both commands agree on the other options", smoke, async ({ node, shell }) 
   );
 });
 
+test(
+  "a sweep fills in its placeholders, and a member's copy runs what it shows",
+  smoke,
+  async ({ open, node }) => {
+    const page = await open("submit?type=bash_task");
+    const command = page.getByLabel("Command", { exact: true });
+    const submit = page.getByRole("button", { name: "Submit" });
+    async function submitted() {
+      await submit.click();
+      await page.waitForURL(/tasks\//);
+      return node.reaches(page.url().split("/").at(-1).split("?")[0], "SUCCESS");
+    }
+    const logOf = async ({ id }) => (await node.request("GET", `/task/${id}/log/tail`)).text();
+    await command.fill("echo lr={lr} --epochs 10");
+    await page.locator("summary", { hasText: "Array" }).click();
+    await page.getByLabel("Matrix").fill("LR=0.1,0.01");
+    await submit.click();
+    await page.getByText("{lr} names no column").first().waitFor();
+    await command.fill("echo lr={LR} --epochs 10");
+    const sweep = await submitted();
+    const members = await (await node.request("GET", `/task/?parent=${sweep.id}`)).json();
+    expect(await Promise.all(members.map(logOf))).toEqual([
+      "lr=0.1 --epochs 10\n",
+      "lr=0.01 --epochs 10\n",
+    ]);
+
+    await page.goto(`${node.url}/ui/submit?from=${members[1].id}`);
+    expect(await command.inputValue()).toBe("echo lr={LR} --epochs 10");
+    await command.fill("echo lr={LR} --epochs 99");
+    expect(await logOf(await submitted())).toBe("lr=0.01 --epochs 99\n");
+    await page.getByRole("heading", { name: "echo lr={LR} --epochs 99" }).waitFor();
+  },
+);
+
 test("an uploaded job script gives the task its options", smoke, async ({ open, node }) => {
   const page = await open("submit");
   await page.getByLabel("Command", { exact: true }).fill("./job.sh");

@@ -64,12 +64,27 @@ describe("a copy of a task", () => {
 
   it("leaves out Blanket's own variables, and names those that the command uses", () => {
     const defaultEnv = { DB: "x", BLANKET_GROUP: "a", BLANKET_ITEM: "b", BLANKET_INDEX: "2" };
-    expect(submissionOf(copyOf({ defaultEnv, parent: "a" }), type).environment).toEqual({
+    expect(
+      submissionOf(copyOf({ type: "load", defaultEnv, parent: "a" }), type).environment,
+    ).toEqual({
       DB: "x",
     });
     expect(missedVariables({ defaultEnv, parent: "a" }, { command: "load $BLANKET_ITEM" })).toEqual(
       ["BLANKET_ITEM=b"],
     );
+  });
+
+  it("has one command, also if an earlier release has put another in a comment", () => {
+    const shell = formType({
+      name: "bash_task",
+      environment: { default: [{ name: "DEFAULT_COMMAND" }] },
+    });
+    const defaultEnv = { DEFAULT_COMMAND: '# blanket run: echo {LR} 99\necho "$LR" 10', LR: "1" };
+    const task = shownTask({ type: "bash_task", parent: "a", tags: [], defaultEnv });
+    expect(bodyOf(submissionOf(draftOf(task, shell, []), shell))).toMatchObject({
+      command: 'echo "$LR" 10',
+      environment: { LR: "1" },
+    });
   });
 
   it("asks for the items of an array", () => {

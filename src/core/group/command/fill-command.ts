@@ -2,6 +2,7 @@
 // `command`, and the CLI by itself, because a dry run needs no node. @see docs/arrays.md
 
 import { sameData } from "../../compare.ts";
+import { BlanketError } from "../../errors.ts";
 import { withoutTypedComment } from "../../older-data/typed-comment.ts";
 import { shellLine } from "../../shell-word.ts";
 import {
@@ -28,8 +29,20 @@ export interface Filled {
   readonly variables: Environment;
 }
 
-/** A `command` of one word is a command line. @throws COMMAND_INVALID */
+/**
+ * A `command` of one word is a command line.
+ * @throws COMMAND_INVALID for the CLI's flags, and otherwise FIELD_INVALID
+ */
 export function fillCommand(command: readonly string[], context: FillContext): Filled {
+  try {
+    return filled(command, context);
+  } catch (error) {
+    if (context.wording === "flags" || !(error instanceof BlanketError)) throw error;
+    throw new BlanketError("FIELD_INVALID", error.message, error.details);
+  }
+}
+
+function filled(command: readonly string[], context: FillContext): Filled {
   const { header, isNumeric, wording } = context;
   const words = markColumns(command, header, wording);
   assertPlaceholdersWork(command, header, context, wording);
@@ -58,7 +71,7 @@ function placeholdersIn(command: readonly string[], header: Header): readonly Br
 
 /**
  * A single task that sets `BLANKET_ITEM` stands for one member, as a member's copy does. Its own
- * variables are its columns. In any other task, braces are text. @throws COMMAND_INVALID
+ * variables are its columns. In any other task, braces are text.
  */
 export function fillSingleCommand(
   command: readonly string[],

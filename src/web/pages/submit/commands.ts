@@ -20,12 +20,13 @@ const lineCharactersMax = 60;
 export function blanketCommand(submission: Submission, { url }: Target): string {
   const { type, environment, options: given, uploads } = submission;
   const command = environment[commandVariable] ?? "";
-  // `run` replaces {} in the command of an array, and takes ::: for a habit from GNU parallel.
+  const isArray = given.some(({ name }) => options[name].inside === "array");
+  // `run` takes ::: for a habit from GNU parallel, and wants a placeholder for a list of items.
   const isRun =
     isCommand(type, commandVariable) &&
     command !== "" &&
     !command.includes(":::") &&
-    !given.some(({ name }) => options[name].inside === "array");
+    (!isArray || command.includes("{"));
   const variables = Object.entries(environment).filter(
     ([name]) => !isRun || name !== commandVariable,
   );

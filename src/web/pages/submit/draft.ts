@@ -1,7 +1,9 @@
+import { commandToCopy } from "../../../core/group/command/fill-command.ts";
 import { isTable } from "../../../core/input/is-table.ts";
 import { jobScriptVariable } from "../../../core/job-script/variables.ts";
 import { shownLabels } from "../../../core/schedule/imported.ts";
 import type { ListedUpload } from "../../../core/spec/file-reference.ts";
+import { scriptVariable, typedVariable } from "../../../core/task-type/command-variables.ts";
 import { isMasked, masked } from "../../../core/task-type/mask.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { shellWord } from "../../../present/shell-word.ts";
@@ -63,10 +65,9 @@ export function draftOf(
 ): Draft {
   const [values, hidden] = [new Map<string, string>(), new Set<string>()];
   const extras: VariableRow[] = [];
-  for (const [name, shown] of Object.entries(task.defaultEnv)) {
-    if (!isCopied(name, task)) continue;
+  for (const [name, shown] of Object.entries(variablesToCopy(task))) {
     const variable = type?.variables.find((each) => each.name === name);
-    if (isMasked(shown)) hidden.add(name);
+    if (name !== scriptVariable && isMasked(shown)) hidden.add(name);
     const value = shown === masked ? "" : shown;
     // An empty field means "not set", so only an extra variable can hold an empty string.
     if (variable === undefined || (shown === "" && variable.fallback !== ""))
@@ -120,8 +121,17 @@ function exactOptions(task: TaskView, type: FormType | undefined): NonNullable<D
   return Object.fromEntries(exact);
 }
 
-function isCopied(name: string, task: TaskView): boolean {
-  return !isBlankets(name, task) && !task.secretNames?.includes(name);
+/** The form has one command, from which the node makes the script and the title again. */
+function variablesToCopy(task: TaskView): TaskView["defaultEnv"] {
+  const { defaultEnv, secretNames = [], type } = task;
+  const copied = Object.fromEntries(
+    Object.entries(defaultEnv).filter(
+      ([name]) => !isBlankets(name, task) && !secretNames.includes(name),
+    ),
+  );
+  if (type !== "bash_task" || !(scriptVariable in copied)) return copied;
+  const { [typedVariable]: _typed, ...own } = copied;
+  return { ...own, [scriptVariable]: commandToCopy(copied, hasItems(task)) };
 }
 
 function hasItems({ group }: TaskView): boolean {
@@ -129,8 +139,10 @@ function hasItems({ group }: TaskView): boolean {
 }
 
 /** Outside a group, a variable such as `BLANKET_ITEM` comes from the user. */
-function isBlankets(name: string, { parent, step }: TaskView): boolean {
-  if (name === jobScriptVariable) return false;
+function isBlankets(name: string, { type, parent, step }: TaskView): boolean {
+  if (name === jobScriptVariable || name === typedVariable) return false;
+  // With these, the placeholders of a member's command mean the same in its copy.
+  if (type === "bash_task" && ["BLANKET_ITEM", "BLANKET_INDEX"].includes(name)) return false;
   return name.startsWith("BLANKET_") && (parent !== null || step !== null);
 }
 

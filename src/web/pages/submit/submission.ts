@@ -132,9 +132,13 @@ export function bodyOf({
   options: given,
   uploads,
 }: Submission): object {
+  const { [commandVariable]: command, ...others } = environment;
+  const hasCommand = command !== undefined && isCommand(type, commandVariable);
+  const variables = hasCommand ? others : environment;
   const body = {
     type,
-    ...(Object.keys(environment).length > 0 && { environment }),
+    ...(hasCommand && { command }),
+    ...(Object.keys(variables).length > 0 && { environment: variables }),
     ...(secrets && { secrets }),
     ...nested(given),
   };
@@ -189,6 +193,7 @@ export function problemsOf(error: unknown, submission: Submission): Problems {
       ? dependencyOn(details["id"], submission)
       : details["field"];
   if (typeof field !== "string") return {};
+  if (field === "command") return { [`$${commandVariable}`]: formMessage(error) };
   const name = optionAt(
     field,
     message,

@@ -106,7 +106,7 @@ function useOriginal(id: string): Query<Original> {
 function CopyNotice({ task: { group, parent, step, type } }: { readonly task: TaskView }) {
   const member =
     step === null
-      ? "The original is a member of an array. The copy runs on its own, without an item."
+      ? `The original is a member of an array. The copy runs on its own${type === "bash_task" ? ", with the same item" : ", without an item"}.`
       : `The original is the step ${step} of a workflow. The copy runs all of ${type}, not only this step.`;
   const array = `The original is an array of ${group?.total} members. Its items are not copied: enter them under Array.`;
   const text = group?.kind === "array" && !group.gang ? array : parent !== null && member;

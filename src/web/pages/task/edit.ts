@@ -1,4 +1,5 @@
 import { formatDuration, parseDuration } from "../../../core/duration.ts";
+import { editableVariables } from "../../../core/task-type/command-variables.ts";
 import { groupEditable } from "../../../core/task/edit.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { shortDuration } from "../../../present/times.ts";
@@ -22,7 +23,10 @@ export interface Draft {
 }
 
 export function draftOf(task: TaskView): Draft {
-  return { variables: rowsOf(task.defaultEnv), options: textsOf(task, editOptions) };
+  return {
+    variables: rowsOf(editableVariables(task.defaultEnv)),
+    options: textsOf(task, editOptions),
+  };
 }
 
 export function isUnderWay({ group, state }: TaskView): boolean {
@@ -85,8 +89,8 @@ export function describeChanges(before: TaskView, after: TaskView): readonly str
     ...changedOptions(from, to).map(
       (name) => `${options[name].label}: ${to[name]?.replaceAll("\n", ", ") ?? "none"}`,
     ),
-    ...Object.entries(pairChanges(before.defaultEnv, after.defaultEnv)).map(([name, value]) =>
-      value === null ? `${name} was removed` : `${name}=${value}`,
-    ),
+    ...Object.entries(
+      pairChanges(editableVariables(before.defaultEnv), editableVariables(after.defaultEnv)),
+    ).map(([name, value]) => (value === null ? `${name} was removed` : `${name}=${value}`)),
   ];
 }

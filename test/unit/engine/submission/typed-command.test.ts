@@ -43,18 +43,19 @@ test("placeholders are filled in for a matrix, a range and a table, and the titl
 
 test("a command that would silently mean something else is refused, with its field", async () => {
   const { submit, upload } = await start();
-  for (const [body, code, field] of [
-    [{ command: "echo {lr}", array: matrix }, "COMMAND_INVALID", "command"],
-    [{ command: "echo $lr", array: matrix }, "COMMAND_INVALID", "command"],
-    [{ command: "make", array: matrix, cwd: "/srv/{LR}" }, "COMMAND_INVALID", "cwd"],
-    [{ command: "make", array: matrix, outputs: ["{}.png"] }, "COMMAND_INVALID", "outputs"],
-    [{ environment: { DEFAULT_COMMAND: "echo {LR}" }, array: matrix }, "FIELD_INVALID", "array"],
-    [{ command: "a", environment: { DEFAULT_COMMAND: "b" } }, "FIELD_INVALID", "command"],
-    [{ command: "a", type: "other" }, "FIELD_INVALID", "command"],
-    [{ command: [" "] }, "FIELD_INVALID", "command"],
-    [{ command: "echo {\0LR}", array: matrix }, "FIELD_INVALID", "command"],
+  for (const [body, field] of [
+    [{ command: "echo {lr}", array: matrix }, "command"],
+    [{ command: "echo $lr", array: matrix }, "command"],
+    [{ command: "make", array: matrix, cwd: "/srv/{LR}" }, "cwd"],
+    [{ command: "make", array: matrix, outputs: ["{}.png"] }, "outputs"],
+    [{ environment: { DEFAULT_COMMAND: "echo {LR}" }, array: matrix }, "array"],
+    [{ command: "a", environment: { DEFAULT_COMMAND: "b" } }, "command"],
+    [{ command: "a", type: "other" }, "command"],
+    [{ command: ["#!/bin/sh", "a"] }, "command"],
+    [{ command: [" "] }, "command"],
+    [{ command: "echo {\0LR}", array: matrix }, "command"],
   ]) {
-    await expect(submit(body)).rejects.toMatchObject({ code, details: { field } });
+    await expect(submit(body)).rejects.toMatchObject({ code: "FIELD_INVALID", details: { field } });
   }
   // A column's number does not show that the first row is a header.
   const headless = [await upload("rows.csv", "otter,badger\nrabbit,heron\n")];
