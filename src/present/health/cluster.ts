@@ -11,6 +11,7 @@ import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { waitsForApproval } from "../approvals.ts";
 import { counted } from "../count.ts";
+import { grantsNothing } from "../pool.ts";
 import { failedTicks } from "../schedule.ts";
 import { typeDifference, clashTexts } from "../type-difference.ts";
 import { findingOn } from "./finding.ts";
@@ -119,13 +120,15 @@ export function releaseCommand({ id, state }: PoolTaskView): string | undefined 
 }
 
 /**
- * Reports a pool without a quorum, and permits that do not return by themselves. `isStranded` says
- * whether a holder waits for removed nodes.
+ * Reports a pool without a limit or a quorum, and permits that do not return by themselves.
+ * `isStranded` says whether a holder waits for removed nodes.
  */
 export function poolFindings(
-  { name, holders, waiting, held }: PoolView,
+  pool: PoolView,
   isStranded: (holder: PoolTaskView) => boolean,
 ): readonly Finding[] {
+  const { name, holders, waiting, held } = pool;
+  const closed = `the pool ${name} has no limit, so it starts none of its ${counted(waiting, "waiting task")}; set a limit`;
   const finding = findingOn("pool", name);
   const commands = holders.flatMap((holder) => releaseCommand(holder) ?? []);
   const kept = `the pool ${name} has ${counted(commands.length, "permit")} kept by tasks`;
@@ -137,6 +140,9 @@ export function poolFindings(
         commands[0],
       ];
   return [
+    waiting > 0 &&
+      grantsNothing(pool) &&
+      finding("warning", "pools", closed, `blanket pool set ${name} 1`),
     held !== null && finding("warning", "pools", `the pool ${name} is held: ${held}`),
     commands.length > 0 && finding(waiting === 0 ? "warning" : "bad", "pools", text, command),
   ].filter((found) => found !== false);

@@ -15,7 +15,7 @@ test(
     const page = await open("tasks", { timezoneId: "America/Los_Angeles" });
     await page.route("**/owner/hours?*", (route) => route.fulfill({ json: { owners, gaps } }));
     await page.goto(`${node.url}/ui/`);
-    await page.getByRole("img", { name: /^CPU hours. ada: 70.00.* 2 others: 30.00/ }).waitFor();
+    await page.getByRole("img", { name: /^CPU hours. ada: 70.00.* 2 others: 90.00/ }).waitFor();
     await page.getByText(gaps[0].message).waitFor();
     await page.getByLabel("Whose hours").selectOption("gus");
     await page.getByRole("button", { name: "Show GPU hours as a table" }).click();

@@ -125,6 +125,12 @@ test("a filling disk, a failing channel and a stuck pool are problems, the worst
   ]);
 });
 
+test("a pool that grants nothing is a problem while tasks wait in it", () => {
+  const pool = { name: "db", held: null, limit: null, rate: null, holders: [], waiting: 3 };
+  expect(problems({ pools: [pool] })).toMatchObject([{ path: ["pools", "db"] }]);
+  expect(problems({ pools: [{ ...pool, waiting: 0 }] })).toEqual([]);
+});
+
 test("a node's badge agrees with the report, and claims nothing without one", () => {
   const gpus = {
     nodes: [{ name: "rabbit", problem: "nvidia-smi failed" }],

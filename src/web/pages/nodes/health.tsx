@@ -11,6 +11,7 @@ import { isAsleep } from "../../../present/sleep.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { Badge, Meter } from "../../ui/badge.tsx";
 import { conditionLooks } from "../../ui/node-condition.ts";
+import { NodeText } from "../../ui/node-text.tsx";
 
 export interface NodeProps {
   readonly node: NodeView;
@@ -51,7 +52,7 @@ export function Problems({ node, findings = [] }: HealthProps) {
       class="notice"
       data-tone={problem.severity === "bad" ? "danger" : "warning"}
     >
-      {findingText(problem)}
+      <NodeText text={findingText(problem)} />
     </p>
   ));
 }

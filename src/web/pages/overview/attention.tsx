@@ -2,6 +2,7 @@ import { messageOf } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useToggleParameter } from "../../app/parameters.ts";
 import { Icon } from "../../ui/icon.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import { Card } from "../../ui/page.tsx";
 import { type Problem, problemsOf } from "./problems.ts";
 import type { LiveHealth } from "./use-health.ts";
@@ -48,7 +49,8 @@ function ProblemRow({ problem }: { readonly problem: Problem }) {
         </span>
         <span class="overview-problem-text">
           <strong>{title}</strong>
-          <span class="muted">{detail}</span>
+          {/* The detail of a task has its title, whose backticks are text. */}
+          <span class="muted">{path?.[0] === "tasks" ? detail : <NodeText text={detail} />}</span>
         </span>
         {path && (
           <span class="overview-problem-action">

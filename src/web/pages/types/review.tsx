@@ -4,6 +4,7 @@ import { counted } from "../../../present/count.ts";
 import { messageOf } from "../../api/request.ts";
 import type { Check } from "../../api/use-check.ts";
 import { Badge, type Tone } from "../../ui/badge.tsx";
+import { NodeText } from "../../ui/node-text.tsx";
 import { Card } from "../../ui/page.tsx";
 
 interface ReviewProps {
@@ -36,7 +37,9 @@ export function Review({ check, problems, onProblem }: ReviewProps) {
               {problem.line}:{problem.column ?? 1}
             </button>
           )}
-          <span>{problem.message}</span>
+          <span>
+            <NodeText text={problem.message} />
+          </span>
         </div>
       ))}
     </Card>
@@ -97,7 +100,7 @@ function Changes({ plan }: { readonly plan: AppliedType }) {
     <div class="stack">
       {warningsOf(plan).map((warning) => (
         <p key={warning} class="notice" data-tone="warning">
-          {messageOf(warning)}
+          <NodeText text={messageOf(warning)} />
         </p>
       ))}
       {lines.length === 0 ? (
