@@ -32,6 +32,8 @@ export interface TaskQuery {
   /** Each is `KEY` or `KEY=VALUE`, and all must match. */
   readonly label?: readonly string[] | undefined;
   readonly search?: string | undefined;
+  /** Looks for each word of `search` separately. */
+  readonly words?: boolean | undefined;
   readonly retried?: boolean | undefined;
   /** Whether Blanket made the task by itself, as it does a cleanup. */
   readonly automatic?: boolean | undefined;

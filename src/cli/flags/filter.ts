@@ -57,7 +57,7 @@ function readDetails(given: GivenFlags<typeof filterFlags>): Filter {
   const advice = "pass a value, or omit the flag to match everything";
   if (name === "") throw invalidFlag("--name", name, advice);
   if (schedule === "") throw invalidFlag("--schedule", schedule, advice);
-  if (search?.trim() === "") throw invalidFlag("--search", search, advice);
+  if (search === "") throw invalidFlag("--search", search, advice);
   const keyless = label?.find((one) => one === "" || one.startsWith("="));
   if (keyless !== undefined) throw invalidFlag("--label", keyless, "use KEY or KEY=VALUE");
   return { name, schedule, label, search, nodes: node && readNames("--node", node) };

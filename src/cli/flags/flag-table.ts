@@ -138,7 +138,7 @@ export const filterFlags = {
     kind: "text",
     value: "TEXT",
     summary:
-      "Find all of these words, in any case, in the name, labels, command, variables, key, tags, type or id.",
+      "Find this text, in any case, in the name, labels, command, variables, key, tags, type or id.",
   },
   node: {
     kind: "texts",

@@ -2,7 +2,6 @@ import type { CallerView } from "../../core/access/caller.ts";
 import type { StepView } from "../../core/group/view.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
-import { hasEveryWord } from "../../core/task/filter.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { UsageView } from "../../core/task/usage-view.ts";
 import { rowName } from "../ps/ps-table.ts";
@@ -162,7 +161,7 @@ export function rowsOf(state: State): readonly Row[] {
   const { rows = [], search = "" } = pageOf(state).content ?? {};
   const filter = filterOf(state);
   if (filter === search.toLowerCase()) return rows;
-  return rows.filter((row) => hasEveryWord(searchable(row), filter));
+  return rows.filter((row) => searchable(row).join("\n").toLowerCase().includes(filter));
 }
 
 /** For a task, its name as it is shown, and the fields that the node searches. */

@@ -34,7 +34,7 @@ const times = [
  * @throws QUERY_INVALID
  */
 export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTaskQuery {
-  const { types, requiredTags, maxTags, search } = query;
+  const { types, requiredTags, maxTags, search, words } = query;
   const states = list(query.states)?.flatMap(parseStates);
   const typeList = list(types);
   const required = list(requiredTags);
@@ -51,7 +51,7 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
       ...parseDetails(query),
       ...parseOwners(query),
       ...parseMembership(query),
-      ...(search === undefined || search === "" ? {} : { search }),
+      ...(search === undefined || search === "" ? {} : { search, ...(words && { words }) }),
     },
     page: {
       limit: query.limit ?? limits.listDefault,

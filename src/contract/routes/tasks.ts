@@ -59,8 +59,13 @@ export const sharedFilters = {
   search: Type.Optional(
     Type.String({
       description:
-        "Only tasks with all of these words, in any case and order, in their id, name, labels, type, key, tags or environment values.",
+        "Only tasks with this string in their id, name, labels, type, key, tags or environment values.",
       examples: ["make"],
+    }),
+  ),
+  words: Type.Optional(
+    Type.Boolean({
+      description: "Looks for each word of `search` separately. All must occur, in any field.",
     }),
   ),
   ...ownerFilters,

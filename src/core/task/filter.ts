@@ -1,6 +1,7 @@
 import { userTags } from "../features.ts";
 import type { TaskId } from "../ids.ts";
 import type { TaskRecord } from "../record/record.ts";
+import { isAutomaticKey } from "../spec/automatic-key.ts";
 import type { Membership } from "../spec/progress.ts";
 import { maskVariables, runVariables } from "../task-type/run-variables.ts";
 import type { TaskState } from "./state.ts";
@@ -58,8 +59,10 @@ export interface TaskFilter {
   readonly retried?: boolean;
   /** Whether Blanket made the task by itself. */
   readonly automatic?: boolean;
-  /** Words that all occur in the id, name, labels, type, key, tags or environment values. */
+  /** A substring of the id, name, labels, type, key, tags or environment values, in any case. */
   readonly search?: string;
+  /** Each word of `search` is looked for separately. */
+  readonly words?: boolean;
 }
 
 export interface LabelFilter {
@@ -154,26 +157,28 @@ export function tagsMatch(
  * Applies `search`. A label is searched as `key=value`. Variables are searched as they are shown,
  * or a series of searches would reveal a masked value.
  */
-export function containsText(record: TaskRecord, wanted: string): boolean {
+export function containsText(record: TaskRecord, { search = "", words }: TaskFilter): boolean {
   const { spec } = record.decided;
   const { type, name = "", key = "", labels = {}, tags, environment } = spec;
   const { variables } = maskVariables(spec, runVariables(undefined, spec));
   const pairs = Object.entries(labels).map((pair) => pair.join("="));
-  const places = [
-    record.id,
+  const fields = [
     type,
     name,
-    key,
     ...pairs,
     ...userTags(tags),
     ...Object.keys(environment).map((each) => variables[each] ?? ""),
   ];
-  return hasEveryWord(places, wanted);
+  const text = search.toLowerCase();
+  if (!words) return contains([record.id, key, ...fields], text);
+  // A short word, such as the 4 in `exit 4`, occurs in most ids and automatic keys by chance.
+  const isInId = (word: string) => word.length >= idWordMin && contains([record.id, key], word);
+  const chosenKey = isAutomaticKey(key) ? "" : key;
+  return text.split(/\s+/).every((word) => contains([chosenKey, ...fields], word) || isInId(word));
 }
 
-/** Whether each word of a search is a part of one of the places, in any case and order. */
-export function hasEveryWord(places: readonly (string | null)[], search: string): boolean {
-  const text = places.join("\n").toLowerCase();
-  const words = search.toLowerCase().split(/\s+/);
-  return words.every((word) => text.includes(word));
+const idWordMin = 4;
+
+function contains(places: readonly string[], text: string): boolean {
+  return places.some((place) => place.toLowerCase().includes(text));
 }

@@ -47,7 +47,7 @@ function matches(task: ExportedTask, filter: TaskFilter): boolean {
   if (filter.states?.includes(state) === false) return false;
   if (filter.nodes?.includes(node ?? "") === false) return false;
   if (filter.owners?.includes(viewOf(task).owner) === false) return false;
-  if (filter.search !== undefined && !containsText(record, filter.search)) return false;
+  if (filter.search !== undefined && !containsText(record, filter)) return false;
   if (!membershipMatches(record.decided.spec.member, filter)) return false;
   const times = { createdAt: record.createdAt, finishedAt: finishedAt(record) };
   return summaryMatches({ type, tags, account, ...times, details: record.decided.spec }, filter);

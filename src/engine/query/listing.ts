@@ -266,8 +266,8 @@ async function recordsOf(
     const read = await store.getMany("task", ids);
     for (const [place, index] of missing.entries()) records[index] = read[place];
   }
-  const text = filter.search;
   return records.filter(
-    (record) => record !== undefined && (text === undefined || containsText(record, text)),
+    (record) =>
+      record !== undefined && (filter.search === undefined || containsText(record, filter)),
   ) as readonly TaskRecord[];
 }

@@ -297,17 +297,21 @@ describe("uploads", () => {
 
 describe("a search", () => {
   it("needs each of its words in some field, and ignores spaces", async () => {
-    await submit({ type: "gpu", name: "nightly Ingest", labels: { crew: "data" } });
+    const { id } = await submit({ type: "gpu", name: "nightly Ingest", labels: { crew: "data" } });
     for (const [search, count] of [
       ["crew=data ingest", 1],
       [" INGEST  nightly ", 1],
       ["ly inge", 1],
       ["crew=data export", 0],
       ["ingestcrew", 0],
+      [`ingest ${id.slice(0, 8)}`, 1],
+      [`ingest ${/\d/.exec(id)[0]}`, 0],
     ]) {
-      const query = new URLSearchParams({ count: "true", search });
+      const query = new URLSearchParams({ count: "true", search, words: "true" });
       expect((await admin("GET", `/task/?${query}`)).body).toBe(count);
     }
+    // A script that removes the matches of a phrase must not get more.
+    expect((await admin("GET", "/task/?count=true&search=ingest+nightly")).body).toBe(0);
   });
 });
 

@@ -28,6 +28,9 @@ test(
 
     await page.reload();
     await page.getByRole("button", { name: "2:1" }).waitFor();
+    await replaceText('steps.first.type = "echo_tsk"');
+    await page.getByText("change it to echo_task").waitFor();
+    await page.getByRole("status").getByText("1 warning").waitFor();
     await replaceText('[steps.first]\ncommand = "true"');
     await page.getByText('+ steps.first.command = "true"').waitFor();
     await apply.click();

@@ -91,5 +91,5 @@ export function fieldsOf(filter: Filter): Body<"POST /task/bulk">["filter"] {
     else if (name === "label") fields[name] = values;
     else fields[name] ??= listNames.has(name) ? values.join() : value;
   }
-  return fields;
+  return "search" in fields ? { ...fields, words: true } : fields;
 }
