@@ -19,8 +19,7 @@ import {
   fillSingleCommand,
 } from "../../src/core/group/command/fill-command.ts";
 import { shellLineWithItem } from "../../src/core/group/command/item-placeholder.ts";
-import { shellLine } from "../../src/core/shell-word.ts";
-import { shellWord } from "../../src/present/shell-word.ts";
+import { shellLine, shellWord } from "../../src/core/shell-word.ts";
 import { needs } from "../support/needs.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 

@@ -4,8 +4,8 @@
 import { equivalentOf } from "../../calendar/on-calendar.ts";
 import { type Unit, wordsOf } from "../../calendar/systemd-unit.ts";
 import { parseDuration } from "../../core/duration.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import { maskValue } from "../../core/task-type/mask.ts";
-import { shellWord } from "../../present/shell-word.ts";
 
 export interface TimerContext {
   readonly name: string;

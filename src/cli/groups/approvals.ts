@@ -1,9 +1,9 @@
 import type { Client } from "../../client/client.ts";
 import { placeOf } from "../../client/follow/members.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { openApprovals } from "../../present/approvals.ts";
 import { harmless } from "../../present/harmless.ts";
-import { shellWord } from "../../present/shell-word.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
 

@@ -2,8 +2,8 @@ import { statSync } from "node:fs";
 import { posix } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { shellWord } from "../../present/shell-word.ts";
 
 /** A word such as `./run`, `bin/run` or `run.sh`. Absolute paths, URLs and options do not match. */
 const relativePath =

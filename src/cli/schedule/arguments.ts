@@ -1,6 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { shellLine } from "../../core/shell-word.ts";
-import { shellWord } from "../../present/shell-word.ts";
+import { shellLine, shellWord } from "../../core/shell-word.ts";
 import { usage } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { isLocalFile } from "../present/missing-files.ts";

@@ -4,8 +4,8 @@ import { basename } from "node:path";
 import { typeNameOf } from "../../config/task-type/type-file-name.ts";
 import { orUndefined } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import { submittedTypeName } from "../../core/spec/submitted-file.ts";
-import { shellWord } from "../../present/shell-word.ts";
 
 export function hasTypeExtension(word: string): boolean {
   return typeNameOf(basename(word)) !== undefined;

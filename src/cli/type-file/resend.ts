@@ -7,10 +7,10 @@ import { posix } from "node:path";
 import { readUploads } from "../../client/uploads/upload-word.ts";
 import type { TypeSource } from "../../config/task-type/type-source.ts";
 import { ownDirectory } from "../../core/job-script/find.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
-import { shellWord } from "../../present/shell-word.ts";
 import { isLocalFile } from "../present/missing-files.ts";
 
 const sentFiles = new Map<string, TypeSource>();

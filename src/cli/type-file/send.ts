@@ -21,6 +21,7 @@ import { readTypeSource, type TypeSource } from "../../config/task-type/type-sou
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { typeWarnings } from "../../core/group/type-warnings.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import {
   submittedFilePath,
   submittedIncludesDirectory,
@@ -28,7 +29,6 @@ import {
 } from "../../core/spec/submitted-file.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import { harmless } from "../../present/harmless.ts";
-import { shellWord } from "../../present/shell-word.ts";
 import { sendMissing } from "../apply/requests.ts";
 import { isLocalFile } from "../present/missing-files.ts";
 import { say, sayWarnings } from "../terminal/terminal.ts";

@@ -4,8 +4,8 @@ import type { Sources } from "../../client/uploads/sources.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { limits } from "../../core/limits.ts";
 import { bytesOfAll } from "../../core/output/large-files.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import { harmless } from "../../present/harmless.ts";
-import { shellWord } from "../../present/shell-word.ts";
 
 interface Sized {
   readonly path: string;

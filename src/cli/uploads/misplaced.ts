@@ -8,10 +8,10 @@ import { readUploads, splitUpload } from "../../client/uploads/upload-word.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { isTable } from "../../core/input/is-table.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import { pathBelow } from "../../core/spec/spec.ts";
 import { isFilePart, isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { shellWord } from "../../present/shell-word.ts";
 import { hasTypeExtension } from "../type-file/names.ts";
 
 // `-f PATH` keeps only the last part of the path. If the upload was meant to replace another file,

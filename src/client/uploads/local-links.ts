@@ -3,7 +3,7 @@ import { join, posix, resolve, win32 } from "node:path";
 import { linksBelow, resolveLink } from "../../archive/inner-link.ts";
 import { withSlashes } from "../../archive/local-name.ts";
 import { shownName } from "../../core/file-name.ts";
-import { shellWord } from "../../present/shell-word.ts";
+import { shellWord } from "../../core/shell-word.ts";
 import { patternFor } from "./patterns.ts";
 
 interface LocalTree {

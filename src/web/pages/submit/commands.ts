@@ -1,6 +1,6 @@
 import { partName } from "../../../core/output/part-name.ts";
+import { shellWord } from "../../../core/shell-word.ts";
 import { executableType } from "../../../core/spec/file-reference.ts";
-import { shellWord } from "../../../present/shell-word.ts";
 import { commandVariable, isCommand } from "../../task-form/form-type.ts";
 import { options } from "../../task-form/options.ts";
 import { bodyOf, type Submission } from "./submission.ts";
