@@ -225,11 +225,11 @@ it("submits the same script for a command, with or without placeholders", async 
     "\n# {x}",
   );
   const command = fc.array(word, { maxLength: 3 }).map((words) => ["echo", ...words].join(" "));
-  const property = fc.asyncProperty(command, group, async (line, { items, ...members }) => {
-    const original = await post({ type: "bash_task", command: line, tags: ["far"], ...members });
+  const property = fc.asyncProperty(command, group, async (typed, { items, ...members }) => {
+    const original = await post({ type: "bash_task", command: typed, tags: ["far"], ...members });
     fc.pre(original.code === undefined);
     const draft = draftOf(original, type, []);
-    expect(draft.values.get("DEFAULT_COMMAND")).toBe(line);
+    expect(draft.values.get("DEFAULT_COMMAND")).toBe(typed);
     const asked = Object.keys(submissionOf(draft, type).problems);
     const copy = await post(requestBody(submissionOf(answered(draft, asked, {}, items), type)));
     expect(comparable(copy)).toEqual(comparable(original));

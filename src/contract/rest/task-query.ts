@@ -34,7 +34,7 @@ const times = [
  * @throws QUERY_INVALID
  */
 export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTaskQuery {
-  const { types, requiredTags, maxTags, search, words } = query;
+  const { types, requiredTags, maxTags } = query;
   const states = list(query.states)?.flatMap(parseStates);
   const typeList = list(types);
   const required = list(requiredTags);
@@ -51,7 +51,7 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
       ...parseDetails(query),
       ...parseOwners(query),
       ...parseMembership(query),
-      ...(search === undefined || search === "" ? {} : { search, ...(words && { words }) }),
+      ...parseSearch(query),
     },
     page: {
       limit: query.limit ?? limits.listDefault,
@@ -76,6 +76,10 @@ export function parseOwners({ owner, mine }: Static<typeof listTasks.query>): Ta
   const owners = list(owner);
   if (owner !== undefined && owners === undefined) throw emptyParameter("owner", "a name");
   return { ...(owners && { owners }), ...(mine && { mine }) };
+}
+
+function parseSearch({ search, words }: Static<typeof listTasks.query>): TaskFilter {
+  return search ? { search, ...(words && { words }) } : {};
 }
 
 function parseIds(text: string): readonly TaskId[] {

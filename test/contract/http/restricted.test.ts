@@ -307,7 +307,7 @@ describe("a search", () => {
       [`ingest ${id.slice(0, 8)}`, 1],
       [`ingest ${/\d/.exec(id)[0]}`, 0],
     ]) {
-      const query = new URLSearchParams({ count: "true", search, words: "true" });
+      const query = new URLSearchParams({ count: "true", search, words: "true" }).toString();
       expect((await admin("GET", `/task/?${query}`)).body).toBe(count);
     }
     // A script that removes the matches of a phrase must not get more.
