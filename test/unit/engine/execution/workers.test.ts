@@ -133,7 +133,7 @@ describe("a paused worker", () => {
     await settle();
     expect((await control.worker("rabbit-1")).state).toBe("paused");
     expect(await control.worker("rabbit-1")).not.toHaveProperty("isPausing");
-    expect((await world.find(waiting.id)).reason).toBe("no live node accepts tasks");
+    expect((await world.find(waiting.id)).reason).toContain("workers are paused");
     expect((await control.resumeWorker("rabbit-1")).state).toBe("running");
     expect((await world.reaches(waiting.id, "RUNNING")).workerId).toBe("rabbit-1");
   });

@@ -84,7 +84,7 @@ it("accepts only GPU tasks while its other slots are paused", async () => {
   for (const { id } of await control.workers()) {
     if (!id.includes("-gpuslot")) await control.pauseWorker(id);
   }
-  expect(await reasonFor(0)).toBe("no live node accepts tasks");
+  expect(await reasonFor(0)).toContain("workers are paused");
   await run(1);
 });
 
