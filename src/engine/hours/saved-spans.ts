@@ -2,7 +2,6 @@
 // the node saves how far its long attempts have come, in one write for all of them.
 
 import { limits } from "../../core/limits.ts";
-import type { Store } from "../../ports/store.ts";
 import { createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
@@ -13,7 +12,7 @@ interface SpanSaverDeps {
   readonly hoursMeter: HoursMeter;
 }
 
-const key = "hoursRunning";
+export const spansKey = "hoursRunning";
 
 export function createSpanSaver({ ports, hoursMeter }: SpanSaverDeps): Loop {
   return createPeriodic(ports.clock, limits.hoursSaveIntervalMs, async () => {
@@ -23,7 +22,9 @@ export function createSpanSaver({ ports, hoursMeter }: SpanSaverDeps): Loop {
     if (long.length === 0) return;
     try {
       const value = JSON.stringify(long);
-      await ports.store.write([{ kind: "put", table: "meta", key, value }], { canWait: true });
+      await ports.store.write([{ kind: "put", table: "meta", key: spansKey, value }], {
+        canWait: true,
+      });
     } catch (error) {
       ports.log.warn("could not save the hours of running tasks", { reason: errorMessage(error) });
     }
@@ -31,7 +32,6 @@ export function createSpanSaver({ ports, hoursMeter }: SpanSaverDeps): Loop {
 }
 
 /** It may also have attempts that have ended since. */
-export async function readSavedSpans(store: Store): Promise<SavedSpans> {
-  const [value = "[]"] = await store.getMany("meta", [key]);
+export function parseSavedSpans(value: string | number = "[]"): SavedSpans {
   return new Map(JSON.parse(String(value)) as SavedSpans);
 }

@@ -22,7 +22,7 @@ import type { Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { HoursMeter } from "../hours/meter.ts";
-import { readSavedSpans } from "../hours/saved-spans.ts";
+import { parseSavedSpans, spansKey } from "../hours/saved-spans.ts";
 import type { Sheets } from "../hours/sheets.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
@@ -89,8 +89,6 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
   for await (const { value } of store.scan("worker")) {
     if (value !== undefined) workers.restore(value);
   }
-  const [pausedSlots = ""] = await store.getMany("meta", ["pausedSlots"]);
-  workers.pauses.restoreSlots(String(pausedSlots).split("\n").filter(Boolean));
   for await (const { key, value } of store.scan("gone")) {
     if (value !== undefined) gone.load(key, value);
   }
@@ -99,7 +97,7 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
   }
   await readTasks(deps);
   const starts = await readJournal(deps);
-  await readHours(deps, starts);
+  await readOwnState(deps, starts);
   const journal = new Map(starts.map(([id, attempt, entry]) => [attemptKey(id, attempt), entry]));
   noteUnrecorded(deps, starts);
   // Accept outcomes from here on, because the keeper may report one as soon as it is queried.
@@ -138,12 +136,15 @@ async function readJournal(deps: RecoverDeps): Promise<readonly Started[]> {
   return starts;
 }
 
-async function readHours(
-  { ports, sheets, hoursMeter }: RecoverDeps,
+/** The hours and the paused slots, which only this node has. */
+async function readOwnState(
+  { ports, sheets, hoursMeter, workers }: RecoverDeps,
   starts: readonly Started[],
 ): Promise<void> {
   await sheets.load(ports.store);
-  const saved = await readSavedSpans(ports.store);
+  const [spans, pausedSlots = ""] = await ports.store.getMany("meta", [spansKey, "pausedSlots"]);
+  workers.pauses.restoreSlots(String(pausedSlots).split("\n").filter(Boolean));
+  const saved = parseSavedSpans(spans);
   for (const [id, attempt, entry] of starts)
     if (entry.kind === "starting") await hoursMeter.load(id, attempt, entry, saved);
 }
