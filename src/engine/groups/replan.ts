@@ -2,6 +2,7 @@ import { checkedAs, runsAs } from "../../core/access/person.ts";
 import { retriedData } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
+import { assertScriptIsFilled } from "../../core/group/command/edited-script.ts";
 import { arrayPlan, variablePrefix } from "../../core/group/plan.ts";
 import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
@@ -85,6 +86,7 @@ async function replanned(
   const edit = { ...given, data };
   const { type, submittedBy, array, after = [] } = before;
   const { tags = [], ...options } = before.workflow?.given ?? {};
+  assertScriptIsFilled(before, edit);
   const edited = editSpec(
     { ...before, files: before.files.filter((file) => !isPlanFile(file)) },
     edit,

@@ -1,12 +1,11 @@
 import { withChanger, withEditor } from "../../core/access/caller.ts";
 import type { Changer } from "../../core/access/owner.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
+import { pipelinesFeature } from "../../core/features.ts";
 import { answered } from "../../core/group/approval.ts";
 import { arrayPlan } from "../../core/group/plan.ts";
 import { hexOf, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { assertNotPack, assertPackable } from "../../core/pack/refusals.ts";
-import { assertPoolKnown, cannotLeavePool, ownRule, withPool } from "../../core/pool/membership.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import type { Command } from "../../core/register/commands.ts";
 import type { Revisions } from "../../core/register/revision.ts";
@@ -17,12 +16,7 @@ import { changesWhatRuns } from "../../core/rights/restriction.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import type { Approval } from "../../core/spec/progress.ts";
 import { requiring, specHash, type TaskSpec } from "../../core/spec/spec.ts";
-import {
-  assertKeepsMembers,
-  changedFields,
-  editSpec,
-  type TaskEdit,
-} from "../../core/task/edit.ts";
+import { assertKeepsMembers, changedFields, type TaskEdit } from "../../core/task/edit.ts";
 import { ownState } from "../../core/task/state.ts";
 import { underRights } from "../access/task-rights.ts";
 import { createKeyedQueue, type KeyedQueue } from "../base/keyed-queue.ts";
@@ -31,7 +25,7 @@ import type { Decisions } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
-import { assertNodeSupports, assertClusterSupports } from "../membership/feature-gate.ts";
+import { assertNodeSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -41,7 +35,8 @@ import { assertSpecSize } from "../submission/submission-spec.ts";
 import { editedUnderTimeoutMax } from "../submission/timeout-max.ts";
 import { type AmendDeps, amendedSpec, askOwner, assertMayExtend, isAmendment } from "./amend.ts";
 import { assertRevisionOf, decide, illegal, liveTask, type Action } from "./change-task.ts";
-import { checkEdited, type CheckEditDeps, completedEdit, baseOf } from "./check-edit.ts";
+import { checkEdited, type CheckEditDeps, completedEdit } from "./check-edit.ts";
+import { editedSpec } from "./edited-spec.ts";
 
 interface EditorDeps extends CheckEditDeps, AmendDeps {
   readonly ports: EnginePorts;
@@ -310,27 +305,6 @@ function editChange(
     hasFiles: (edit.files ?? []).length > 0,
     prepare: (draft, record) => prepare(deps, record, draft, edit),
   };
-}
-
-function editedSpec(deps: EditorDeps, before: TaskSpec, edit: TaskEdit): TaskSpec {
-  const base = baseOf(before, edit);
-  const edited = editSpec(base, edit);
-  const spec = edit.pool === undefined ? edited : withEditedPool(deps, base, edited);
-  assertClusterSupports(deps, { requires: missingFeatures(spec, before.requires) });
-  return spec;
-}
-
-/** @throws FIELD_INVALID, POOL_UNKNOWN */
-function withEditedPool(
-  { ports, named }: EditorDeps,
-  before: TaskSpec,
-  edited: TaskSpec,
-): TaskSpec {
-  const own = ownRule(before);
-  if (own !== undefined && edited.pool === undefined) throw cannotLeavePool(before.type, own.pool);
-  const spec = withPool(edited, own, ports.types.all);
-  assertPoolKnown(spec, (name) => named.get("pool", name));
-  return spec;
 }
 
 function assertCleanedUp({ cleanupIndex }: EditorDeps, record: TaskRecord): void {

@@ -91,3 +91,19 @@ test.each([
   const edited = await edit({ DEFAULT_COMMAND: `${environment.DEFAULT_COMMAND} 2` });
   expect(edited.defaultEnv).toEqual({ DEFAULT_COMMAND: 'echo "$LR" 2' });
 });
+
+test("an edit of a member or a retry of its array refuses a placeholder that would stay text", async () => {
+  const { submit, at, members, ended, retryWith, until } = await start();
+  const group = await submit({ command: "echo {LR}", array: matrix, tags: ["nowhere"] });
+  const member = await until("a member exists", async () => (await members(group))[0]);
+  const edit = { environment: { DEFAULT_COMMAND: "echo {LR} 2" } };
+  const refusal = { code: "FIELD_INVALID", details: { name: "DEFAULT_COMMAND" } };
+  await expect(at((control) => control.edit(member.id, edit))).rejects.toMatchObject(refusal);
+  await at((control) => control.cancel(group.id));
+  await ended(group);
+  await expect(retryWith(group, { edit })).rejects.toMatchObject(refusal);
+  const retried = await retryWith(group, {
+    edit: { environment: { DEFAULT_COMMAND: "echo $LR" } },
+  });
+  expect(retried.defaultEnv).toEqual({ DEFAULT_COMMAND: "echo $LR" });
+});
