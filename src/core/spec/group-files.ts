@@ -40,7 +40,7 @@ export function assertNoGroupFile(paths: readonly string[]): void {
 export const inputsDirectory = "inputs";
 export const tablesDirectory = "blanket.inputs";
 
-export function isInputFile({ path }: FileReference): boolean {
+export function isInputFile({ path }: Pick<FileReference, "path">): boolean {
   return [inputsDirectory, tablesDirectory].includes(path.split("/", 1)[0] ?? "");
 }
 

@@ -3,7 +3,12 @@ import { describe, expect, it } from "vitest";
 import { parseSubmission } from "../../../src/contract/rest/submission.ts";
 import { nextAttempt, storableAttempt } from "../../../src/web/pages/submit/attempt.ts";
 import { blanketCommand } from "../../../src/web/pages/submit/commands.ts";
-import { draftOf, emptyDraft, missedVariables } from "../../../src/web/pages/submit/draft.ts";
+import {
+  draftOf,
+  emptyDraft,
+  groupToCopy,
+  missedVariables,
+} from "../../../src/web/pages/submit/draft.ts";
 import { bodyOf, problemsOf, submissionOf } from "../../../src/web/pages/submit/submission.ts";
 import { formType } from "../../../src/web/task-form/form-type.ts";
 import { shownTask } from "../../support/shown.ts";
@@ -85,6 +90,41 @@ describe("a copy of a task", () => {
       command: 'echo "$LR" 10',
       environment: { LR: "1" },
     });
+  });
+
+  it("asks for a new item if the command uses one that has a changed value", () => {
+    const shell = formType({
+      name: "bash_task",
+      environment: { default: [{ name: "DEFAULT_COMMAND" }] },
+    });
+    function problems(DEFAULT_COMMAND: string, changes: object) {
+      const defaultEnv = { DEFAULT_COMMAND, LR: "0.1", BLANKET_ITEM: "LR=0.1" };
+      const draft = draftOf(shownTask({ parent: "a", tags: [], defaultEnv }), shell, []);
+      const extras = draft.extras.map(({ name, value }) => ({
+        name,
+        value: changes[name] ?? value,
+      }));
+      return Object.keys(submissionOf({ ...draft, extras }, shell).problems);
+    }
+    const usesItem = 'train --out runs/"$BLANKET_ITEM"';
+    expect(problems(usesItem, {})).toEqual([]);
+    expect(problems(usesItem, { LR: "0.5" })).toEqual(["$BLANKET_ITEM"]);
+    expect(problems(usesItem, { LR: "0.5", BLANKET_ITEM: "LR=0.5" })).toEqual([]);
+    expect(problems('train "$LR"', { LR: "0.5" })).toEqual([]);
+  });
+
+  it("starts from the group of a pack or of a gang's member", () => {
+    const member = shownTask({ parent: "a" });
+    expect(groupToCopy(member)).toBeNull();
+    expect(groupToCopy({ ...member, pack: { size: 2 } })).toBe("a");
+    expect(groupToCopy({ ...member, defaultEnv: { BLANKET_GANG_TRY: "1" } })).toBe("a");
+  });
+
+  it("leaves out the files that came from the original's dependencies", () => {
+    const uploads = ["run.sh", "inputs/up", "blanket.inputs/up.tsv"].map((path) => ({ path }));
+    const task = shownTask({ after: [{ id: "up", on: "success" }] });
+    expect(draftOf(task, type, uploads).uploads).toEqual([{ path: "run.sh" }]);
+    expect(draftOf(shownTask(), type, uploads).uploads).toEqual(uploads);
   });
 
   it("asks for the items of an array", () => {

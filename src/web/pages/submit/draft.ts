@@ -4,6 +4,7 @@ import { jobScriptVariable } from "../../../core/job-script/variables.ts";
 import { shownLabels } from "../../../core/schedule/imported.ts";
 import { shellWord } from "../../../core/shell-word.ts";
 import type { ListedUpload } from "../../../core/spec/file-reference.ts";
+import { isInputFile } from "../../../core/spec/group-files.ts";
 import { scriptVariable, typedVariable } from "../../../core/task-type/command-variables.ts";
 import { isMasked, masked } from "../../../core/task-type/mask.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -12,6 +13,7 @@ import { withOrigins } from "../../task-form/draft-fields.ts";
 import type { FormType } from "../../task-form/form-type.ts";
 import type { OptionName, Texts } from "../../task-form/options.ts";
 import { noneText, type Reading, textsOf } from "../../task-form/texts.ts";
+import { type CopiedItem, copiedItemOf } from "./copied-item.ts";
 
 /** A file from this device, or one that the cluster has from an earlier task. */
 export type Upload =
@@ -44,6 +46,7 @@ export interface Draft {
   readonly secrets: readonly VariableRow[];
   /** Set for the copy of an array, whose items the node does not report. */
   readonly needsItems?: boolean;
+  readonly item?: CopiedItem | undefined;
   /** The original's options that a text cannot express. Each applies until its text changes. */
   readonly exact?: Readonly<Partial<Record<OptionName, ExactOption>>>;
 }
@@ -56,6 +59,11 @@ export const emptyDraft: Draft = {
   options: {},
   hidden: new Set(),
 };
+
+/** A pack has no item of its own, and a gang's member cannot run alone: copy their group. */
+export function groupToCopy({ parent, pack, defaultEnv }: TaskView): string | null {
+  return pack !== undefined || "BLANKET_GANG_TRY" in defaultEnv ? parent : null;
+}
 
 /** Copies a task, without its times and key, and without what its type supplies anyway. */
 export function draftOf(
@@ -83,7 +91,9 @@ export function draftOf(
   return {
     values,
     extras: withOrigins(extras),
-    uploads,
+    // The copy gets these from its own dependencies.
+    uploads: uploads.filter((upload) => task.after.length === 0 || !isInputFile(upload)),
+    item: copiedItemOf(variablesToCopy(task)),
     options,
     exact: exactOptions(task, type),
     hidden,

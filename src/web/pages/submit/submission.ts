@@ -9,6 +9,7 @@ import { commandVariable, type FormType, isCommand } from "../../task-form/form-
 import { formMessage, variableProblems } from "../../task-form/messages.ts";
 import { optionNames, type OptionName, type Problems } from "../../task-form/options.ts";
 import { nested, optionAt, type Reading, readOption } from "../../task-form/texts.ts";
+import { staleItemProblem } from "./copied-item.ts";
 import { type Draft, type Upload } from "./draft.ts";
 import { randomUuid } from "./uuid.ts";
 
@@ -121,7 +122,10 @@ function environmentOf(
     if (isCommand(type.name, name) && !environment.get(name)?.trim())
       problems[`$${name}`] ??= "Enter a command.";
   }
-  return Object.fromEntries(environment);
+  const variables = Object.fromEntries(environment);
+  const stale = staleItemProblem(draft.item, variables);
+  if (stale !== undefined) problems["$BLANKET_ITEM"] = stale;
+  return variables;
 }
 
 /** The JSON of `POST /task/`. Files from this device go beside it, as parts. */

@@ -13,7 +13,7 @@ import { can } from "../../app/caller.ts";
 import { formType } from "../../task-form/form-type.ts";
 import { Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
-import { draftOf, emptyDraft, missedVariables } from "./draft.ts";
+import { draftOf, emptyDraft, groupToCopy, missedVariables } from "./draft.ts";
 import { SubmitForm } from "./submit-form.tsx";
 
 import "./submit-page.css";
@@ -87,7 +87,9 @@ function Submit({ from }: { readonly from: string }) {
 function useOriginal(id: string): Query<Original> {
   const [kept, keep] = useState<Original>();
   const query = useLoader(id === "" || kept ? undefined : id, async (signal) => {
-    const task = await api("GET /task/:id", { id }, undefined, { signal });
+    const named = await api("GET /task/:id", { id }, undefined, { signal });
+    const group = groupToCopy(named);
+    const task = group ? await api("GET /task/:id", { id: group }, undefined, { signal }) : named;
     const uploads = await Promise.all(
       task.files.map(async (file) => {
         if (!file.isList) return [file];
