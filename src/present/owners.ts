@@ -27,7 +27,7 @@ export function describePlace({ place, ahead }: QueuePlace): string {
 
 /** For nodes that do not confine their tasks. */
 export function unconfinedText(nodes: readonly string[]): string {
-  return `on ${nodes.join(", ")}, timeout_max, --own and --max-priority only prevent accidents, because a task can get around them; to enforce them, set task_user there, without local_access = "all"`;
+  return `timeout_max, --own and --max-priority only prevent accidents: a task on ${nodes.join(", ")} can get around them; to enforce them, set task_user there, without local_access = "all"`;
 }
 
 /** Says why a private task or schedule shows so little. */

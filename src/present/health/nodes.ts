@@ -86,7 +86,7 @@ function absenceOf(node: NodeView, observer: string, now: number): Finding | und
 export function stoppedFindings(node: NodeView, now: number): readonly Finding[] {
   const { name, state, temporary, leaving, lastSeenAt } = node;
   if (state !== "left" || isAsleep(node) || temporary || leaving) return [];
-  const text = `${name}: shut down, last seen ${age(lastSeenAt, now)} ago; it runs no tasks until you start it again`;
+  const text = `${name} is shut down: last seen ${age(lastSeenAt, now)} ago; it runs no tasks until you start it again`;
   return [findingOn("node", name)("warning", "peers", text)];
 }
 

@@ -10,6 +10,7 @@ export const conditionLooks = {
   unhealthy: { tone: "danger", icon: "alert" },
   leaving: { tone: "warning", icon: "exit" },
   cordoned: { tone: "warning", icon: "pause" },
+  paused: { tone: "warning", icon: "pause" },
   syncing: { tone: "active", icon: "spinner" },
   degraded: { tone: "warning", icon: "alert" },
   up: { tone: "neutral", icon: "check" },

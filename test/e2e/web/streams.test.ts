@@ -80,9 +80,9 @@ test("a running task shows its ports and commands, and can be edited", async ({ 
     "Labels",
   ]);
   await dialog.getByLabel("Timeout").fill("1ms");
-  await dialog.getByText("from its start has passed").waitFor();
+  await dialog.getByText("from its start has passed. To stop the task, cancel it.").waitFor();
   await dialog.getByRole("button", { name: "Save" }).click();
-  await dialog.getByText(`blanket cancel ${short(id)}`).waitFor();
+  await dialog.getByRole("alert").getByText("would stop it at once").waitFor();
   await dialog.getByLabel("Timeout").fill("5h");
   await dialog.getByText(/5h from its start ends at .*, in 4h/).waitFor();
   await dialog.getByRole("button", { name: "Save" }).click();

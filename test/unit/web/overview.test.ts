@@ -139,6 +139,7 @@ test("a node's badge agrees with the report, and claims nothing without one", ()
   const well = { version: { node: "v26.0.0" }, status, config: {}, nodes: [node], types: [] };
   expect(nodeCondition(node, examine(well, noon))).toBe("healthy");
   expect(nodeCondition(node, examine({ ...well, gpus }, noon))).toBe("unhealthy");
+  expect(nodeCondition(node, [], [{ node: "rabbit", state: "paused" }])).toBe("paused");
   expect(nodeCondition(node, undefined)).toBe("up");
 });
 
@@ -150,7 +151,7 @@ test("an owner has one colour in both charts of hours", () => {
   ];
   const cpu = hoursData(owners, "cpuHours", "2027-01-01").legends;
   const gpu = hoursData(owners, "gpuHours", "2027-01-01").legends;
-  expect(gpu).toEqual(cpu.filter(({ label }) => label !== "ada"));
+  expect(gpu).toEqual([cpu[2], cpu[1]]);
 });
 
 const empty = createStatsHistory({ now: () => noon }).read({});

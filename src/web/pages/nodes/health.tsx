@@ -29,8 +29,8 @@ interface HealthProps {
   readonly findings: readonly Finding[] | undefined;
 }
 
-export function HealthBadge({ node, findings }: HealthProps) {
-  const condition = nodeCondition(node, findings);
+export function HealthBadge({ node, findings, workers }: HealthProps & NodeProps) {
+  const condition = nodeCondition(node, findings, workers);
   return (
     <>
       {node.sleeps && !isAsleep(node) && (

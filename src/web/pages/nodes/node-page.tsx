@@ -37,7 +37,7 @@ export function NodePage({ name, nodes, workers, findings }: NodePageProps) {
     <Page
       title={node?.name ?? name}
       trail={[{ label: "Nodes", href: link("nodes") }]}
-      badge={node && <HealthBadge node={node} findings={findings} />}
+      badge={node && <HealthBadge node={node} findings={findings} workers={workers.data} />}
       actions={node && <NodeActions node={node} />}
     >
       <Loaded query={nodes}>

@@ -75,7 +75,7 @@ function NodeCard(props: {
           <h2 class="grow truncate">
             <a href={link("nodes", node.name)}>{node.name}</a>
           </h2>
-          <HealthBadge node={node} findings={findings} />
+          <HealthBadge {...props} />
         </div>
         <p class="muted nodes-line">
           {[

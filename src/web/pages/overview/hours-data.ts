@@ -31,15 +31,20 @@ function byLargestShare(owners: readonly OwnerHours[]): readonly OwnerHours[] {
 
 /** One series for each of the largest users, and one for all others. */
 export function hoursData(owners: readonly OwnerHours[], measure: Measure, firstDay: string) {
+  const sum = (all: readonly Hours[] = []) => all.reduce((total, each) => total + each[measure], 0);
   const byColor = Map.groupBy(
     byLargestShare(owners),
     (_owner, rank): Legend["color"] => colors[rank] ?? "neutral",
   );
   const series = [...byColor]
     .map(([color, all]) => ({ color, users: all.filter((each) => each[measure] > 0) }))
-    .filter(({ users }) => users.length > 0);
+    .filter(({ users }) => users.length > 0)
+    .toSorted(
+      (a, b) =>
+        Number(a.color === "neutral") - Number(b.color === "neutral") ||
+        sum(b.users) - sum(a.users),
+    );
   const groups = series.map(({ users }) => users);
-  const sum = (all: readonly Hours[] = []) => all.reduce((total, each) => total + each[measure], 0);
   const byDay = groups.map((group) =>
     Map.groupBy(
       group.flatMap(({ days }) => days),

@@ -21,8 +21,9 @@ export function problemsOf(findings: readonly Finding[]): readonly Problem[] {
     .map(toProblem);
 }
 
-/** Work that is stuck comes first, then the findings that may be the cause, then failures. */
+/** A lost majority explains much else. Then come stuck work, its likely causes, and failures. */
 function rankOf({ about, severity }: Finding): number {
+  if (about === "votes" && severity === "bad") return -1;
   if (about === "tasks") return 0;
   if (severity === "bad") return 1;
   return about === "failures" ? 3 : 2;
