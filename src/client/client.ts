@@ -1,4 +1,5 @@
 import type { EventView } from "../core/events/event.ts";
+import type { RankingView } from "../core/group/results.ts";
 import type { MembersQuery, MembersView, StepView } from "../core/group/view.ts";
 import type { LogLoss } from "../core/log/loss.ts";
 import type { LogOrder } from "../core/log/order.ts";
@@ -49,7 +50,7 @@ import { scheduleRequests, type ScheduleRequests } from "./schedules.ts";
 import { type StreamRequests, streamRequests } from "./streams/streams.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import type { NewTask } from "./submit.ts";
-import { type TaskQuery } from "./task-query.ts";
+import { type RankingQuery, type TaskQuery } from "./task-query.ts";
 import { typeRequests, type TypeRequests } from "./task-types.ts";
 import { type UploadRequests, uploadRequests } from "./uploads/requests.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
@@ -121,6 +122,8 @@ export interface Client
   steps(id: string): Promise<readonly StepView[]>;
   /** The states of an array's members, including those that have not been launched. */
   members(id: string, query?: MembersQuery): Promise<MembersView>;
+  /** The first members of a group in the order of `sort`. The node sorts and cuts them. */
+  ranking(id: string, query?: RankingQuery): Promise<RankingView>;
   /** The items of a pack. With `logs`, those that have ended include their log if it is small. */
   items(id: string, options?: { readonly logs?: boolean }): Promise<readonly PackItem[]>;
   /** Resolves after the task is removed and its processes have exited. */
@@ -299,6 +302,7 @@ function groupRequests(http: Http) {
   return {
     steps: (id) => api("GET /task/:id/steps", { id }),
     members: (id, query) => api("GET /task/:id/members", { ...query, id }),
+    ranking: (id, query) => api("GET /task/:id/ranking", { ...query, id }, undefined, noTimeout),
     items: (id, options) => listItems(http, id, options?.logs),
     teardownTask: (id) => api("PUT /task/:id/cancel", { id, teardown: true }, undefined, noTimeout),
     answerStep: (id, answer, step) =>

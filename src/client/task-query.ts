@@ -1,3 +1,4 @@
+import type { SortKey } from "../core/group/results.ts";
 import type { TaskState } from "../core/task/state.ts";
 import { endpoint } from "./api/endpoint.ts";
 
@@ -49,6 +50,16 @@ export interface TaskQuery {
   readonly reverseSort?: boolean | undefined;
   /** Return the number of matches instead of the tasks. */
   readonly count?: boolean | undefined;
+}
+
+type ListOnly = "ids" | "parent" | "members" | "retried" | "folded" | "count";
+type Paging = "offset" | "cursor" | "reverseSort";
+
+/** Selects and sorts the members of a group. */
+export interface RankingQuery extends Omit<TaskQuery, ListOnly | Paging> {
+  /** Such as `result.loss`. By default, the order of steps and items. */
+  readonly sort?: SortKey | undefined;
+  readonly descending?: boolean | undefined;
 }
 
 /** Path and query of `GET /task/`. */

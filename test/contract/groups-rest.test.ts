@@ -273,6 +273,11 @@ describe("a restricted token", () => {
     const { id } = await submit({ type: "film" }, studio);
     await launched(id, 2);
     expect(await count(`parent=${id}`, studio)).toBe(1);
+    expect((await studio("GET", `/task/${hidden.id}/ranking`)).body.code).toBe("TASK_UNKNOWN");
+    expect((await studio("GET", `/task/${id}/ranking`)).body).toMatchObject({
+      total: 1,
+      members: [{ step: "own" }],
+    });
     expect((await studio("GET", `/task/${id}/steps`)).body).toMatchObject([
       { name: "own", task: expect.any(String) },
       { name: "other", task: null },

@@ -212,6 +212,7 @@ export function createFakeControl(): FakeControl {
     },
     steps: async (idOrPrefix) => (found(idOrPrefix), []),
     members: async (idOrPrefix) => (found(idOrPrefix), { total: 0, members: [], parts: [] }),
+    ranking: async (id) => (found(id), { total: 0, resultNames: [], members: [] }),
     async why(idOrPrefix) {
       const task = found(idOrPrefix);
       const { name, state, lastSeenAt } = fakeNode;

@@ -1,14 +1,16 @@
 // The parameters and results in `ps --group`, and its order with `--sort`.
 
+import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
 import type { ItemSource } from "../../client/files/items-table.ts";
 import { isAboutMember } from "../../client/follow/members.ts";
 import { cellsIn, withColumns } from "../../core/group/csv.ts";
-import { resultNames, sortedByCell } from "../../core/group/results.ts";
+import { type RankingView, resultNames } from "../../core/group/results.ts";
+import { limits } from "../../core/limits.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
+import type { Filter } from "../flags/filter.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { shortId } from "../present/short-id.ts";
 import { displayWidth, fit } from "../present/width.ts";
 import type { ResultOrder } from "../ps/ps.ts";
 
@@ -26,27 +28,20 @@ const fixedHeadings = ["ID", "STEP", "INDEX", "ITEM", "STATE", "NODE", "RAN"];
 /** Any double fits, so that no number loses its exponent. */
 const valueColumnsMax = 24;
 
-/** The first `count` of all members, and the names of all results. @throws COMMAND_INVALID */
+/** The first `limit` members, and the names of all results. @throws COMMAND_INVALID */
 export async function bestMembers(
-  members: AsyncIterable<TaskView>,
-  { name, isDescending }: ResultOrder,
-  count: number,
-): Promise<{ readonly members: readonly TaskView[]; readonly names: readonly string[] }> {
-  const cellOf = ({ result }: TaskView) => cellsIn(result ?? {}, [name])[0];
-  const best = (all: TaskView[]) => sortedByCell(all, cellOf, isDescending).slice(0, count);
-  const names = new Set<string>();
-  let kept: TaskView[] = [];
-  for await (const member of members) {
-    if (member.private) throw invalidFlag("--sort", name, "the results of this group are private");
-    if (member.pack) {
-      const why = `the node cannot list the items of the pack ${shortId(member.id)}; try another node`;
-      throw invalidFlag("--sort", name, why);
-    }
-    for (const one in member.result) names.add(one);
-    kept.push(member);
-    if (kept.length >= 2 * count) kept = best(kept);
-  }
-  return { members: best(kept), names: [...names].toSorted() };
+  source: Pick<Client, "ranking">,
+  group: TaskView,
+  { name, isDescending: descending }: ResultOrder,
+  { limit, ...filter }: Filter & { readonly limit: number },
+): Promise<RankingView> {
+  if (group.private) throw invalidFlag("--sort", name, "the results of this group are private");
+  const order = { sort: `result.${name}`, descending } as const;
+  return source.ranking(group.id, {
+    ...filter,
+    ...order,
+    limit: Math.min(limit, limits.arrayItemsMax),
+  });
 }
 
 /** Otherwise the first member would pass for the best. @throws COMMAND_INVALID */

@@ -2,7 +2,7 @@ import type { Client } from "../../client/client.ts";
 import type { ItemSource } from "../../client/files/items-table.ts";
 import { membersOf, type MemberSource } from "../../client/follow/members.ts";
 import { limits } from "../../core/limits.ts";
-import type { TaskState } from "../../core/task/state.ts";
+import { mixedStates } from "../../core/pack/item-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
 import { escapedKeepingColour } from "../../present/escape.ts";
@@ -30,15 +30,14 @@ import {
   valueColumns,
 } from "./member-results.ts";
 
+type TableSource = MemberSource & ItemSource & Pick<Client, "ranking">;
+
 interface MemberTable {
   readonly group: TaskView;
   /** More than the table shows, if it is cut. */
   readonly members: readonly TaskView[];
   readonly parameters: ParameterNames;
 }
-
-/** A pack in one of these states can have items in other states. */
-const mixedStates: readonly TaskState[] = ["RUNNING", "ERROR", "STOPPED", "LOST"];
 
 /** An item gets at most this share of a terminal's width. */
 const itemShare = 1 / 3;
@@ -57,7 +56,7 @@ async function readGroup(source: MemberSource, id: string): Promise<TaskView> {
 
 /** Yields the output of `blanket ps --group` in parts. */
 export async function* psGroup(
-  source: MemberSource & ItemSource,
+  source: TableSource,
   id: string,
   options: PsOptions,
   screen: ListScreen,
@@ -93,14 +92,14 @@ export function watchGroup(
 }
 
 async function readMemberTable(
-  source: MemberSource & ItemSource,
+  source: TableSource,
   id: string,
   options: PsOptions,
   isWatched = false,
 ): Promise<MemberTable> {
   const group = await readGroup(source, id);
   const { limit = limits.listDefault } = options.filter;
-  const members = await firstRows(rowsOf(source, group, options), options, limit + 1, isWatched);
+  const members = await firstRows(source, group, options, limit + 1, isWatched);
   const parameters = await readParameterNames(source, group.id, members.slice(0, limit));
   return { group, members, parameters };
 }
@@ -122,18 +121,20 @@ async function* rowsOf(
 
 /** A table that is watched may be sorted by a result that has yet to come. */
 async function firstRows(
-  rows: AsyncIterable<TaskView>,
-  { sort }: PsOptions,
+  source: TableSource,
+  group: TaskView,
+  options: PsOptions,
   count: number,
   isWatched = false,
 ): Promise<readonly TaskView[]> {
+  const { sort, filter } = options;
   if (sort !== undefined) {
-    const { members, names } = await bestMembers(rows, sort, count);
-    if (!isWatched) assertSorted(sort, names);
-    return members;
+    const best = await bestMembers(source, group, sort, { ...filter, limit: count });
+    if (!isWatched) assertSorted(sort, best.resultNames);
+    return best.members;
   }
   const first: TaskView[] = [];
-  for await (const row of rows) {
+  for await (const row of rowsOf(source, group, options)) {
     first.push(row);
     if (first.length === count) break;
   }
@@ -141,13 +142,13 @@ async function firstRows(
 }
 
 async function* memberPages(
-  source: MemberSource,
+  source: TableSource,
   group: TaskView,
   options: PsOptions,
   count = Infinity,
 ): AsyncGenerator<readonly TaskView[]> {
   const { filter, sort } = options;
-  if (sort) return yield await firstRows(rowsOf(source, group, options), options, count);
+  if (sort) return yield await firstRows(source, group, options, count);
   let page: TaskView[] = [];
   let left = count;
   for await (const member of membersOf(source, group, { filter })) {

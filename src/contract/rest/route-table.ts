@@ -16,6 +16,7 @@ import type * as nodes from "../routes/nodes.ts";
 import type * as operations from "../routes/operations.ts";
 import type * as output from "../routes/output.ts";
 import type * as pools from "../routes/pools.ts";
+import type * as ranking from "../routes/ranking.ts";
 import type * as reports from "../routes/reports.ts";
 import type * as calendar from "../routes/schedules/calendar.ts";
 import type * as schedules from "../routes/schedules/schedules.ts";
@@ -49,6 +50,7 @@ type Modules =
   | typeof operations
   | typeof output
   | typeof pools
+  | typeof ranking
   | typeof reports
   | typeof schedules
   | typeof calendar

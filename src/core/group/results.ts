@@ -1,5 +1,8 @@
 // The results of a group's members as columns. @see docs/arrays.md#find-the-best-run
 
+import type { TaskView } from "../task/task-view.ts";
+import { cellsIn } from "./csv.ts";
+
 type Values = Readonly<Record<string, string>>;
 
 /** Sorted, so that the columns do not depend on which member ended first. */
@@ -43,4 +46,44 @@ export function sortedByCell<T>(
       return a.value < b.value ? -direction : direction;
     })
     .map(({ row }) => row);
+}
+
+export type SortKey = "index" | "state" | "item" | `result.${string}` | `variable.${string}`;
+
+export const sortKeyPattern = String.raw`^(index|state|item|(result|variable)\..+)$`;
+
+/** Asks for the first `limit` members. Without `sort`, they are in the order of steps and items. */
+export interface Ranking {
+  readonly sort?: SortKey | undefined;
+  readonly descending?: boolean | undefined;
+  readonly limit: number;
+}
+
+export interface RankingView {
+  /** The number of selected members, of which `members` has the first. */
+  readonly total: number;
+  /** Those of all selected members. */
+  readonly resultNames: readonly string[];
+  readonly members: readonly TaskView[];
+}
+
+/** The first members. Equal ones are in the order of `steps`, and then of their indexes. */
+export function rankedBy(
+  members: readonly TaskView[],
+  { sort, descending = false, limit }: Ranking,
+  steps: readonly string[],
+): readonly TaskView[] {
+  const numbers = new Map(steps.map((name, number) => [name, number]));
+  const numberOf = ({ step }: TaskView) => numbers.get(step ?? "") ?? 0;
+  const placed = members.toSorted(
+    (a, b) => numberOf(a) - numberOf(b) || (a.index ?? 0) - (b.index ?? 0),
+  );
+  if (sort === undefined) return (descending ? placed.toReversed() : placed).slice(0, limit);
+  return sortedByCell(placed, (member) => cellAt(member, sort), descending).slice(0, limit);
+}
+
+function cellAt(member: TaskView, key: SortKey): string | undefined {
+  if (key === "index" || key === "state" || key === "item") return member[key]?.toString();
+  const values = key.startsWith("result.") ? (member.result ?? {}) : member.defaultEnv;
+  return cellsIn(values, [key.slice(key.indexOf(".") + 1)])[0];
 }

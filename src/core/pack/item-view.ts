@@ -33,6 +33,9 @@ export interface PackItem extends Ending, Pick<TaskView, "state" | "result" | "a
   readonly log?: readonly LogPiece[];
 }
 
+/** A pack in one of these states can have items in other states. */
+export const mixedStates: readonly TaskState[] = ["RUNNING", "ERROR", "STOPPED", "LOST"];
+
 /** `code` is the item's in the pack's record. */
 export function itemState(pack: TaskView, code: string, run: ItemRun | undefined): TaskState {
   if (isFinal(pack.state)) return stateOfCode(code) ?? "SKIPPED";

@@ -39,6 +39,7 @@ import { showOne, showRenumbered } from "../groups/retry/renumbering.ts";
 import { stepViews, type StepViewsDeps } from "../groups/step-views.ts";
 import type { Health } from "../health/health.ts";
 import { withResults } from "../items/member-results.ts";
+import { rankMembers } from "../items/ranking.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import { holdersAhead, type PoolViewDeps } from "../pools/views.ts";
@@ -159,7 +160,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
   };
 }
 
-function queries(deps: TaskApiDeps): Pick<TaskControl, "list" | "count" | "sizes"> {
+function queries(deps: TaskApiDeps): Pick<TaskControl, "list" | "count" | "sizes" | "ranking"> {
   async function selected(filter: TaskFilter): Promise<TaskFilter> {
     assertLoaded(deps);
     const { folds: _folds, ...selection } = await resolved(deps, filter);
@@ -172,6 +173,12 @@ function queries(deps: TaskApiDeps): Pick<TaskControl, "list" | "count" | "sizes
     },
     count: async (filter) => deps.listing.count(await selected(filter)),
     sizes: async (filter) => gatherSizes(deps, await deps.listing.ids(await selected(filter))),
+    async ranking(idOrPrefix, filter, ranking) {
+      const group = await deps.lookup.record(idOrPrefix);
+      await readFilesToShow(deps, [group.decided.spec], "local");
+      const current = await selected({ ...filter, parent: group.id, retried: false });
+      return rankMembers(deps, group, current, ranking);
+    },
   };
 }
 

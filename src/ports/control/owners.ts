@@ -12,6 +12,7 @@ export type ActorControl = Pick<SubmitControl, "submit" | "previewSubmission"> &
     | "list"
     | "count"
     | "sizes"
+    | "ranking"
     | "cancel"
     | "teardown"
     | "remove"

@@ -17,7 +17,7 @@ export type RestrictedControl = Pick<
 > &
   Pick<
     TaskControl,
-    "list" | "count" | "sizes" | "find" | "why" | "steps" | "members" | "edit" | "retry"
+    "list" | "count" | "sizes" | "find" | "why" | "steps" | "members" | "ranking" | "edit" | "retry"
   > &
   Pick<ExportControl, "archived"> &
   Pick<EventControl, "events"> &

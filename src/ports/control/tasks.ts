@@ -1,4 +1,5 @@
 import type { Changer } from "../../core/access/owner.ts";
+import type { Ranking, RankingView } from "../../core/group/results.ts";
 import type {
   MembersQuery,
   MembersView,
@@ -42,6 +43,11 @@ export interface TaskControl {
    * @throws the errors of `steps`, and QUERY_INVALID if `step` does not name an array
    */
   members(idOrPrefix: string, query: MembersQuery): Promise<MembersView>;
+  /**
+   * Sorts the current members of a group that match `filter`. Any other task has none.
+   * @throws the errors of `steps`
+   */
+  ranking(idOrPrefix: string, filter: TaskFilter, ranking: Ranking): Promise<RankingView>;
   /**
    * Resolves once the cancel is decided and the task's processes have exited. If the owner is
    * unreachable, the task is returned as HELD and is stopped when the owner returns. With

@@ -138,6 +138,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: [`/task/${whole}/members`, "TASK_UNKNOWN"],
     boundary: ["/task/SUCCESS/members?limit=1001", "QUERY_INVALID"],
   },
+  "GET /task/{id}/ranking": {
+    right: ["/task/WAITING/ranking?sort=result.loss&descending=true&limit=5", 200],
+    wrong: [`/task/${whole}/ranking`, "TASK_UNKNOWN"],
+    boundary: ["/task/SUCCESS/ranking?sort=loss", "QUERY_INVALID"],
+  },
   "PUT /task/{id}/cancel": {
     right: ["/task/RUNNING/cancel", 200],
     wrong: [`/task/${whole}/cancel`, "TASK_UNKNOWN"],

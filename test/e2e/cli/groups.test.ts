@@ -127,6 +127,10 @@ test.each([undefined, 4])("a retried sweep shows its last results (pack: %s)", a
 
   expect(await psText(id, { sort: "loss", template: "{{.index}}" })).toBe("4\n3\n1\n2\n");
   expect(await psText(id, { sort: "loss:desc", limit: "1", template: "{{.index}}" })).toBe("3\n");
+  const best = await client.ranking(id, { sort: "variable.lr", descending: true, limit: 2 });
+  expect(best).toMatchObject({ total: 4, members: [{ index: 4 }, { index: 3 }] });
+  expect(best.resultNames).toEqual(["constructor", "loss", "lr", "state"]);
+  expect(await client.ranking(id, { states: ["ERROR"] })).toMatchObject({ total: 0 });
   for (const sort of ["stale", "toString", "loss:up", ""])
     await expect(psText(id, { sort })).rejects.toMatchObject({ code: "COMMAND_INVALID" });
   const table = await psText(id, {}, 200);

@@ -58,13 +58,7 @@ test(
     const environment = { DEFAULT_COMMAND: command };
     const { id } = await node.submit({ type: "bash_task", environment, array });
     const page = await open(`tasks/${id}`);
-    // Small pages stand in for an array of thousands.
-    await page.route(/results=true/, (route) =>
-      route.continue({ url: `${route.request().url()}&limit=2` }),
-    );
-    await page.reload();
     const results = page.getByRole("region", { name: "Results" });
-    // The pages of one load can be from different moments, so the last result may show first.
     await results.getByText("<b>x</b>").nth(3).waitFor();
     await results.getByText("1e-3").waitFor();
     const headings = await results.getByRole("button").allTextContents();

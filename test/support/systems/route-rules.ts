@@ -104,6 +104,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /task/:id/log/tail": secret,
   "GET /task/:id/log/search": { ...secret, query: "text=canary" },
   "GET /task/:id/members": { ...owner, on: "array" },
+  "GET /task/:id/ranking": { ...owner, on: "array" },
   "GET /task/:id/items": { ...secret, on: "pack" },
   "GET /task/:id/steps": { ...owner, on: "workflow" },
   "GET /task/:id/commands": { ...secret, on: "running" },

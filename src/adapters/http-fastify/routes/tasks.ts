@@ -4,6 +4,7 @@ import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import { retryTask } from "../../../contract/routes/edit.ts";
 import { listMembers, listSteps } from "../../../contract/routes/group.ts";
+import { rankMembers } from "../../../contract/routes/ranking.ts";
 import { saveCheckpoint, tellProgress } from "../../../contract/routes/reports.ts";
 import {
   approveStep,
@@ -19,6 +20,7 @@ import {
 import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
 import { restrictionOf } from "../../../core/access/caller.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import type { SortKey } from "../../../core/group/results.ts";
 import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -54,6 +56,7 @@ export function serveTasks(
   serve(app, listMembers, (request) =>
     controlFor(request, control).members(request.params.id, request.query),
   );
+  serveRanking(app, control);
   serveCancel(app, control);
   for (const route of [approveStep, rejectStep]) {
     const isApproved = route === approveStep;
@@ -159,4 +162,13 @@ function nextPage(url: string, last: TaskView): string {
   query.delete("offset");
   query.set("cursor", formatTaskCursor(last));
   return `/task/?${query.toString()}`;
+}
+
+function serveRanking(app: FastifyInstance, control: TaskControl): void {
+  serve(app, rankMembers, (request) => {
+    const { sort, descending, ...query } = request.query;
+    const { filter, page } = parseTaskQuery(query);
+    const ranking = { sort: sort as SortKey | undefined, descending, limit: page.limit };
+    return controlFor(request, control).ranking(request.params.id, filter, ranking);
+  });
 }

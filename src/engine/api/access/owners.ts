@@ -51,6 +51,7 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       list: (filter, page) => api.list(withMine(actor, filter), page),
       count: (filter) => api.count(withMine(actor, filter)),
       sizes: (filter) => api.sizes(withMine(actor, filter)),
+      ranking: (id, filter, ranking) => api.ranking(id, withMine(actor, filter), ranking),
       archived: (filter, ...rest) => api.archived(withMine(actor, filter), ...rest),
       schedules: (filter = {}) => api.schedules(withMine(actor, filter)),
       applyType: (update, by) => api.applyType(update, by, actor.owner),

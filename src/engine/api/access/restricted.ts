@@ -100,6 +100,8 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
       const members = view.members.map(({ index, state }) => ({ index, state, task: null }));
       return { ...view, members };
     },
+    ranking: async (idOrPrefix, filter, ranking) =>
+      api.ranking((await deps.lookup.record(idOrPrefix, types)).id, narrowed(filter), ranking),
     usage: (ids) =>
       api.usage(ids.filter((id) => types.includes(deps.replica.rows.get(id)?.type ?? ""))),
     events: async (...request) => visibleEvents(restriction, await api.events(...request)),

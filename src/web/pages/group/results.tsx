@@ -1,14 +1,14 @@
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 
 import { cellsIn, withColumns } from "../../../core/group/csv.ts";
-import { resultNames, sortedByCell } from "../../../core/group/results.ts";
-import type { MemberView } from "../../../core/group/view.ts";
+import { type RankingView, type SortKey, sortKeyPattern } from "../../../core/group/results.ts";
 import type { GroupCounts } from "../../../core/task/group-view.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
 import { countText } from "../../../present/count.ts";
 import { api } from "../../api/request.ts";
 import { useLoader } from "../../api/use-query.ts";
 import { useNumberParameter, useParameter, useToggleParameter } from "../../app/parameters.ts";
-import { StateBadge, stateText } from "../../ui/badge.tsx";
+import { StateBadge } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { memberLink } from "./member-grid.tsx";
@@ -21,23 +21,38 @@ interface ResultsProps {
 }
 
 interface Order {
-  readonly heading: string;
-  readonly isDescending: boolean;
+  readonly sort: SortKey;
+  readonly descending: boolean;
 }
 
-/** Sorting needs the record of every member, so a larger array loads only on request. */
+interface Column {
+  readonly heading: string;
+  readonly key: SortKey;
+}
+
+/** The rows that the node has sorted and cut. */
+interface Table extends RankingView {
+  readonly order: Order;
+  readonly parameters: readonly string[];
+}
+
+/** The node reads the record of every member, so a larger array loads only on request. */
 const liveMembersMax = 2_000;
 const pageRows = 50;
 
-async function loadMembers({ group: id, step }: ResultsProps, signal: AbortSignal) {
-  const members: MemberView[] = [];
-  while (!signal.aborted) {
-    const query = { id, step, offset: members.length, items: true, results: true };
-    const page = await api("GET /task/:id/members", query);
-    members.push(...page.members);
-    if (members.length >= page.total || page.members.length === 0) break;
-  }
-  return members;
+/** Reads `result.loss` or `-result.loss`. An unknown key sorts by member. */
+function orderOf(text: string): Order {
+  const key = text.replace(/^-/, "");
+  if (!new RegExp(sortKeyPattern).test(key)) return { sort: "index", descending: false };
+  return { sort: key as SortKey, descending: key !== text };
+}
+
+async function loadTable({ group: id, step }: ResultsProps, order: Order, limit: number) {
+  const [ranking, first] = await Promise.all([
+    api("GET /task/:id/ranking", { id, step, ...order, limit }),
+    api("GET /task/:id/members", { id, step, limit: 1, items: true }),
+  ]);
+  return { ...ranking, order, parameters: Object.keys(first.members[0]?.variables ?? {}) };
 }
 
 /** The parameters and results of all members of an array, if any has a result. */
@@ -46,16 +61,18 @@ export function Results(props: ResultsProps) {
   const isLive = counts.total <= liveMembersMax;
   const [isAsked, ask] = useToggleParameter("show", "results");
   const [reloads, setReloads] = useState(0);
+  const [sort, setSort] = useParameter("sort");
+  const [shown, setShown] = useNumberParameter("rows", pageRows);
   const isWanted = isLive || isAsked;
-  const query = useLoader(
-    isWanted ? JSON.stringify([group, step, reloads]) : undefined,
-    (signal) => loadMembers(props, signal),
-    { everyMs: isLive ? 30_000 : Infinity },
+  const query = useLoader<Table>(
+    isWanted ? JSON.stringify([group, step, reloads, sort, shown]) : undefined,
+    () => loadTable(props, orderOf(sort), shown),
+    { everyMs: isLive ? 30_000 : Infinity, keepsPrevious: true },
   );
   useEffect(() => {
     if (isLive) query.refresh();
   }, [counts.succeeded, counts.failed, counts.cancelled, counts.waiting]);
-  const hasResults = query.data?.some(({ result }) => result !== undefined) ?? false;
+  const hasResults = (query.data?.resultNames.length ?? 0) > 0;
   if (isLive && !hasResults && query.error === undefined) return null;
   return (
     <section class="members-results" aria-label="Results">
@@ -73,9 +90,14 @@ export function Results(props: ResultsProps) {
       </div>
       {isWanted && (
         <Loaded query={query}>
-          {(members) =>
+          {(table) =>
             hasResults ? (
-              <ResultTable members={members} isPacked={isPacked} />
+              <ResultTable
+                table={table}
+                isPacked={isPacked}
+                onSort={setSort}
+                onMore={() => setShown(2 * shown)}
+              />
             ) : (
               <p class="muted">No member has written a result to $BLANKET_OUTPUT.</p>
             )
@@ -86,68 +108,61 @@ export function Results(props: ResultsProps) {
   );
 }
 
-function tableOf(members: readonly MemberView[]) {
-  const parameters = Object.keys(members[0]?.variables ?? {});
-  const results = resultNames(members);
+function columnsOf({ members, parameters, resultNames }: Table) {
   // Parameters include the item, and the item of a range is its index.
   const hasItems = parameters.length === 0 && members.some((one) => one.item !== `${one.index}`);
   const fixed = ["Member", "State", ...(hasItems ? ["Item"] : [])];
+  const headings = withColumns(withColumns(fixed, parameters, "row_"), resultNames, "result_");
+  const keys: readonly SortKey[] = [
+    "index",
+    "state",
+    ...(hasItems ? (["item"] as const) : []),
+    ...parameters.map((name) => `variable.${name}` as const),
+    ...resultNames.map((name) => `result.${name}` as const),
+  ];
   return {
-    headings: withColumns(withColumns(fixed, parameters, "row_"), results, "result_"),
-    cellsOf: ({ index, state, item = "", variables = {}, result = {} }: MemberView) => [
-      String(index),
-      stateText(state),
-      ...(hasItems ? [item] : cellsIn(variables, parameters)),
-      ...cellsIn(result, results),
+    columns: keys.map((key, place): Column => ({ key, heading: headings[place] ?? key })),
+    valuesOf: ({ item, defaultEnv, result }: TaskView) => [
+      ...(hasItems ? [item ?? ""] : cellsIn(defaultEnv, parameters)),
+      ...cellsIn(result ?? {}, resultNames),
     ],
   };
 }
 
-/** Reads `loss` or `-loss`. An unknown heading sorts by member. */
-function orderOf(sort: string, headings: readonly string[]): Order {
-  if (headings.includes(sort)) return { heading: sort, isDescending: false };
-  const reversed = headings.find((heading) => `-${heading}` === sort);
-  return { heading: reversed ?? "Member", isDescending: reversed !== undefined };
-}
-
 function ResultTable(props: {
-  readonly members: readonly MemberView[];
+  readonly table: Table;
   readonly isPacked: boolean;
+  readonly onSort: (sort: string) => void;
+  readonly onMore: () => void;
 }) {
-  const { members, isPacked } = props;
-  const [sort, setSort] = useParameter("sort");
-  const [shown, setShown] = useNumberParameter("rows", pageRows);
-  const { headings, cellsOf } = useMemo(() => tableOf(members), [members]);
-  const order = orderOf(sort, headings);
-  const sorted = useMemo(() => {
-    const column = headings.indexOf(order.heading);
-    return sortedByCell(members, (member) => cellsOf(member)[column], order.isDescending);
-  }, [members, sort]);
+  const { table, isPacked, onSort, onMore } = props;
+  const { members, total, order } = table;
+  const { columns, valuesOf } = columnsOf(table);
   return (
     <>
       <div class="members-results-scroll" data-place="results">
         <table class="table">
           <thead>
             <tr>
-              {headings.map((heading) => (
-                <Heading key={heading} heading={heading} order={order} onSort={setSort} />
+              {columns.map((column) => (
+                <Heading key={column.key} column={column} order={order} onSort={onSort} />
               ))}
             </tr>
           </thead>
           <tbody>
-            {sorted.slice(0, shown).map((member) => (
-              <Row key={member.index} member={member} cells={cellsOf(member)} isItem={isPacked} />
+            {members.map((member) => (
+              <Row key={member.index} member={member} values={valuesOf(member)} isItem={isPacked} />
             ))}
           </tbody>
         </table>
       </div>
-      {shown < members.length && (
+      {members.length < total && (
         <div class="row">
-          <button type="button" class="button" onClick={() => setShown(2 * shown)}>
+          <button type="button" class="button" onClick={onMore}>
             More rows
           </button>
           <span class="muted">
-            The first {countText(shown)} of {countText(members.length)}
+            The first {countText(members.length)} of {countText(total)}
           </span>
         </div>
       )}
@@ -156,18 +171,18 @@ function ResultTable(props: {
 }
 
 function Heading(props: {
-  readonly heading: string;
+  readonly column: Column;
   readonly order: Order;
   readonly onSort: (sort: string) => void;
 }) {
-  const { heading, order, onSort } = props;
-  const isSorted = order.heading === heading;
-  const direction = order.isDescending ? "descending" : "ascending";
-  const next = isSorted && !order.isDescending ? `-${heading}` : heading;
+  const { column, order, onSort } = props;
+  const isSorted = order.sort === column.key;
+  const direction = order.descending ? "descending" : "ascending";
+  const next = isSorted && !order.descending ? `-${column.key}` : column.key;
   return (
     <th aria-sort={isSorted ? direction : undefined}>
       <button type="button" onClick={() => onSort(next)}>
-        {heading}
+        {column.heading}
         <Icon name="chevron" />
       </button>
     </th>
@@ -175,16 +190,18 @@ function Heading(props: {
 }
 
 function Row(props: {
-  readonly member: MemberView;
-  readonly cells: readonly string[];
+  readonly member: TaskView;
+  readonly values: readonly string[];
   readonly isItem: boolean;
 }) {
-  const { index, state, task } = props.member;
-  // The first two cells are the index and the state.
-  const values = props.cells.slice(2);
+  const { member, values, isItem } = props;
+  const { id, state } = member;
+  const index = member.index ?? 0;
   return (
     <tr>
-      <td>{task ? <a href={memberLink(task, index, props.isItem)}>#{index}</a> : `#${index}`}</td>
+      <td>
+        <a href={memberLink(id, index, isItem)}>#{index}</a>
+      </td>
       <td>
         <StateBadge state={state} />
       </td>
