@@ -1,19 +1,18 @@
 import type { Client } from "../../client/client.ts";
+import { pauseMsEach, waitForAny } from "../../client/follow/wait-for-any.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { sayFailures } from "../groups/failures.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
-import { say } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 import { fetchHint } from "./fetch-hint.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 import { taskCount } from "./task-ids.ts";
 import { waitForTask } from "./wait-for-task.ts";
 
-/** Limits polling to 500 requests/s in total. A node allows 1,000 per client address. */
-const pauseMsEach = 2;
 /** Tasks that are polled at the same time. Each poll in flight takes a connection. */
 const atOnceMax = 500;
 
@@ -56,6 +55,23 @@ export async function waitForAll(
   );
   for (const group of groups) await sayFailures(client, group);
   if (ids.length > 1) say(total(ids.length, states));
+}
+
+/** Waits for the first task to end, and reports it as `waitForAll` would. */
+export async function waitForFirst(
+  client: Client,
+  ids: readonly [string, ...string[]],
+  { wanted, timeoutMs, json }: WaitOptions,
+): Promise<void> {
+  const isThere = wanted && (({ state }: TaskView) => state === wanted);
+  const task = await waitForAny(client, ids, { isThere, timeoutMs });
+  // A program needs to know which task it was, also if that has failed.
+  if (json === true) await print(asJson(task));
+  await forEachId([task.id], async () => {
+    await refuseOtherEnd(client, task, wanted ?? "SUCCESS");
+    return json === true ? "" : `${taskSentence(task, Date.now())}\n`;
+  });
+  if (task.group && task.state !== (wanted ?? "SUCCESS")) await sayFailures(client, task);
 }
 
 const stateWords: Readonly<Partial<Record<TaskState, string>>> = {

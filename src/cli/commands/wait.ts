@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal, taskStates, type TaskState } from "../../core/task/state.ts";
 import { idsArgument, readAllFilter, resolveIds } from "../actions/task-ids.ts";
-import { waitForAll } from "../actions/wait-for-all.ts";
+import { waitForAll, waitForFirst } from "../actions/wait-for-all.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, filterFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
@@ -10,6 +10,11 @@ import { invalidFlag, readStates } from "../flags/read-flag.ts";
 import { readDurationFlag } from "../flags/read-time.ts";
 
 const waitFlags = {
+  any: {
+    kind: "switch",
+    summary:
+      "Return when the first of the tasks ends, name it, and exit as for that task alone. The others continue. With --json, it is printed also if it failed.",
+  },
   for: { kind: "text", value: "STATE", summary: "Wait for this state instead of the task's end." },
   timeout: {
     kind: "text",
@@ -27,12 +32,13 @@ export class Wait extends Command {
     "Exits with code 1 if the wait times out or any task does not succeed. With --for, a task must reach that state instead. `all` selects every task that has not ended; with --name or --label, it also selects those that have. For several tasks, a total is printed on stderr. For a group, it shows a progress bar, and then the counts and the first failures.";
   static override examples = [
     "blanket wait 0e4f 9ab0",
+    "blanket wait --any 0e4f 9ab0 --timeout 10m --json",
     "blanket wait last --for RUNNING --timeout 5m",
   ];
   static override args = { id: idsArgument };
   static override flags = oclifFlags(waitFlags);
   static override usualFlags = {
-    Flags: ["for", "timeout", "json"],
+    Flags: ["any", "for", "timeout", "json"],
     Filters: ["states", "name", "label", "mine"],
   };
 
@@ -51,10 +57,13 @@ export class Wait extends Command {
       filter,
       yes: true,
     });
-    if (isBatch && ids.length === 0) {
+    const [first, ...others] = ids;
+    if ((isBatch || flags.any) && first === undefined) {
       throw new BlanketError("TASK_UNKNOWN", "there is nothing to wait for; check the filter.");
     }
-    await waitForAll(client, ids, { wanted, timeoutMs, json: flags.json });
+    const options = { wanted, timeoutMs, json: flags.json };
+    if (flags.any && first !== undefined) await waitForFirst(client, [first, ...others], options);
+    else await waitForAll(client, ids, options);
   }
 }
 
