@@ -45,15 +45,21 @@ async function runCommand(id: string, argv: readonly string[]): Promise<void> {
   await new Loaded(id, argv).run();
 }
 
+const helpWords = ["help", "--all", "--skill"];
+
 /** `--help` is short. `help COMMAND` and `help --all` are complete. */
 async function showHelp(line: CommandLine): Promise<void> {
   const words = [...(line.id?.split(" ") ?? []), ...line.argv];
-  const topic = words.filter((word) => !isHelpFlag(word) && word !== "help" && word !== "--all");
+  const topic = words.filter((word) => !isHelpFlag(word) && !helpWords.includes(word));
   const { readOutlines } = await import("./outline/read-outlines.ts");
   const { renderCommands, renderHelp } = await import("./outline/help.ts");
   const { renderOverview, renderShortHelp } = await import("./outline/short-help.ts");
   const { outlineAt } = await import("./outline/outline.ts");
   const outlines = await readOutlines();
+  if (line.id === "help" && words.includes("--skill")) {
+    const { renderSkill } = await import("./outline/skill.ts");
+    return print(renderSkill(outlines));
+  }
   const { columns } = readScreen(process.env);
   // As in `dispatch`, flags without a command belong to `node`, unless they are connection flags.
   const { id = "node" } = commandIn([...topic, "help"]);

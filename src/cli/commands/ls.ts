@@ -82,6 +82,7 @@ export class Ls extends Command {
   static override examples = [
     "blanket ls tasks -s WAITING",
     "blanket ls types",
+    "blanket ls gpus",
     "blanket ls nodes -o wide",
     "blanket ls owners --since 30d",
   ];

@@ -79,6 +79,7 @@ export class Run extends Command {
     "find . -name '*.jpg' | blanket run --each - --upload-items --get thumbs -- convert {} -resize 200 small.png",
     "blanket run --each pairs.csv --dry-run -- cp {1} out/{2}",
     "blanket run --each jobs.txt --wait -- {}",
+    "blanket run --name grid -f train.py --data cats --matrix lr=0.1,0.01 --wait -- python3 train.py {lr}",
     "blanket run --after nightly -- ./deploy.sh",
   ];
   static override args = {

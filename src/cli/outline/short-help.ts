@@ -35,7 +35,7 @@ export function renderOverview(outlines: Outlines, columns: number | undefined):
     return [heading, ids.join(", ")] as const;
   });
   const more =
-    "Run `blanket COMMAND --help` for examples and the usual flags, `blanket help COMMAND` for everything about it, and `blanket help --all` for all commands.";
+    "Run `blanket COMMAND --help` for examples and the usual flags, `blanket help COMMAND` for everything about it, `blanket help --all` for all commands, and `blanket help --skill` for a coding agent's skill file.";
   return [
     renderIntro(columns),
     list("COMMANDS", usual, columns),
@@ -87,6 +87,6 @@ function renderPage(
     .join("\n");
 }
 
-function firstSentence(text: string): string {
+export function firstSentence(text: string): string {
   return /^.*?\w\.(?= [A-Z`-])/.exec(text)?.[0] ?? text;
 }
