@@ -36,6 +36,9 @@ export const TaskTypeAnswer = Type.Object(
         "Whether the node runs this file instead of a cluster type, because it accepts none.",
       examples: [false],
     }),
+    shipped: Type.Optional(
+      Type.Boolean({ description: "Set if the type comes with Blanket.", examples: [true] }),
+    ),
     clashes: Type.Optional(
       Type.Record(Type.String(), Type.String(), {
         description:

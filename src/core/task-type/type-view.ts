@@ -8,6 +8,8 @@ export interface TaskTypeView {
   readonly source: "file" | "cluster" | "plugin";
   /** Whether the node runs this file instead of a cluster type, because it accepts none. */
   readonly overridesCluster?: boolean;
+  /** Set if it comes with Blanket. */
+  readonly shipped?: boolean;
   /** By node name: the path of an own file that differs from this cluster type. */
   readonly clashes?: Readonly<Record<string, string>>;
   /** Whether `blanket pause type` keeps its tasks from starting. */

@@ -166,6 +166,7 @@ function answerOf(
     valid: view.problems.length === 0,
     problems: view.problems,
     nodes: view.nodes,
+    ...(view.isShipped && { shipped: true }),
     ...(view.clashes && { clashes: view.clashes }),
   } as const;
 }

@@ -22,6 +22,7 @@ export function documentOf(type: TaskTypeView): Table {
     "name",
     "source",
     "overridesCluster",
+    "shipped",
     "clashes",
     "configFile",
     "versionHash",
