@@ -91,7 +91,7 @@ export function watchGroup(
   return watch(client, view, terminal, signal);
 }
 
-async function readMemberTable(
+export async function readMemberTable(
   source: TableSource,
   id: string,
   options: PsOptions,

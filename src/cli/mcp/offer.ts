@@ -1,20 +1,32 @@
-import type { Client } from "../../client/client.ts";
 import { checked } from "../../contract/config/checked-table.ts";
 import { propertyOf } from "../../contract/schema/relax.ts";
 import { covers } from "../../core/access/scope.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { files, logs } from "./output-tools.ts";
+import { errorText } from "./advice.ts";
+import { cluster } from "./cluster-tool.ts";
+import { files } from "./files-tool.ts";
+import { logs } from "./output-tools.ts";
 import { submitTools, types } from "./submit-tools.ts";
 import { cancel, list, show, why } from "./task-tools.ts";
-import { type Call, refuse, shortened, type Tool } from "./tool.ts";
+import { type Call, type Image, refuse, shortened, type Tool } from "./tool.ts";
 
 const readTools: readonly Tool[] = [list, show, why, logs, files, types];
 
-export async function offeredTools(client: Client, isReadOnly: boolean): Promise<readonly Tool[]> {
+export async function offeredTools(
+  { client, directory }: Omit<Call, "signal">,
+  isReadOnly: boolean,
+): Promise<readonly Tool[]> {
   const caller = await client.whoami();
-  if (isReadOnly || !covers(caller.scope, "submit")) return readTools;
-  return [...readTools, cancel, ...submitTools(caller, await client.taskTypes())];
+  // A restricted token can choose neither GPUs nor data sets.
+  const reading = caller.types ? readTools : [...readTools, cluster];
+  if (isReadOnly || !covers(caller.scope, "submit")) return reading;
+  return [...reading, cancel, ...submitTools(caller, await client.taskTypes(), directory)];
+}
+
+interface Result {
+  readonly text: string;
+  readonly image?: Image;
+  readonly isError: boolean;
 }
 
 /** A failure is a result too, so that the model sees it and can correct its call. */
@@ -25,12 +37,12 @@ export async function callTool(
     name,
     arguments: given = {},
   }: { readonly name: string; readonly arguments?: object | undefined },
-): Promise<{ readonly text: string; readonly isError: boolean }> {
+): Promise<Result> {
   const isCalled = (tool: Tool) => tool.name === name;
   try {
     const tool =
       readTools.find(isCalled) ??
-      (await offeredTools(call.client, isReadOnly)).find(isCalled) ??
+      (await offeredTools(call, isReadOnly)).find(isCalled) ??
       refuse(`the tool ${name} does not exist, or is not allowed; list the tools again.`);
     const set = Object.fromEntries(
       Object.entries(given).filter(([key, value]) => !isFiller(tool, key, value)),
@@ -38,11 +50,11 @@ export async function callTool(
     const input = checked(tool.inputSchema as never, set, {
       refuse: (_key, fault) => refuse(fault),
     });
-    const text = await tool.run(call, input);
-    return { text: shortened(text, limits.toolResultCharactersMax), isError: false };
+    const result = await tool.run(call, input);
+    if (typeof result !== "string") return { text: "", image: result, isError: false };
+    return { text: shortened(result, limits.toolResultCharactersMax), isError: false };
   } catch (error) {
-    const text = error instanceof BlanketError ? `${error.code}: ${error.message}` : String(error);
-    return { text: shortened(text), isError: true };
+    return { text: shortened(errorText(error, given)), isError: true };
   }
 }
 

@@ -1,8 +1,5 @@
-import { isUtf8 } from "node:buffer";
 import { stripVTControlCharacters } from "node:util";
 
-import type { FetchedFile } from "../../client/files/results.ts";
-import { orStoredOutputs } from "../../client/files/stored-outputs.ts";
 import type { OutputItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
 import { limits } from "../../core/limits.ts";
@@ -12,7 +9,6 @@ import { refusePrivate } from "../actions/task-ids.ts";
 import { gapText, matchText, searchLogs, tasksIn } from "../search/search-logs.ts";
 import {
   choose,
-  compact,
   firstLines,
   inputOf,
   itemIndex,
@@ -24,13 +20,17 @@ import {
   whole,
 } from "./tool.ts";
 
-interface OfAttempt {
+export interface OfAttempt {
   readonly id: string;
   readonly index?: string;
   readonly attempt?: number;
 }
 
-const ofAttempt = { id: taskId, index: itemIndex, attempt: whole("From 1. Default: the latest.") };
+export const ofAttempt = {
+  id: taskId,
+  index: itemIndex,
+  attempt: whole("From 1. Default: the latest."),
+};
 
 export const logs: Tool<OfAttempt & { stream?: LogChoice; lines?: number; grep?: string }> = {
   name: "logs",
@@ -114,63 +114,4 @@ async function lastLines(output: AsyncIterable<OutputItem>, count: number): Prom
     .join("");
   if (lines.length <= count && shown.length <= room) return shown;
   return `[cut: earlier output is left out; pass grep, or read blanket.stdout.log or blanket.stderr.log with files]\n${shown.slice(-room).toWellFormed()}`;
-}
-
-export const files: Tool<OfAttempt & { path?: string; offset?: number }> = {
-  name: "files",
-  description: "List a directory, or read a text file, in a task's working directory.",
-  annotations: { readOnlyHint: true },
-  inputSchema: inputOf(
-    {
-      ...ofAttempt,
-      path: text("A relative path. Default: the top directory."),
-      offset: whole("The bytes of a file, or the entries of a directory, to skip."),
-    },
-    "id",
-  ),
-  async run({ client }, { id: word, index, attempt, path: given = "", offset = 0 }) {
-    // A proxy would resolve "..", and so reach other routes with the token.
-    if (given.split("/").includes("..")) refuse('path must stay in the directory; remove "..".');
-    const path = given.replace(/^\.(?:\/|$)/, "");
-    const { task, item } = await choose(client, await client.task(word), index);
-    const { id, group } = task;
-    refusePrivate(task);
-    if (group) refuse(`${id} is a group; call list with group for its members.`);
-    return orStoredOutputs(true, async (outputs) => {
-      const file = await client.resultFile(id, path, attempt, outputs, item);
-      const gaps = file?.losses.map((loss) => `[incomplete: ${logLossText(loss)}]\n`) ?? [];
-      if (file !== undefined) return gaps.join("") + (await readPart(file, offset));
-      const { entries, isCut } = await client.resultDirectory(id, path, attempt, outputs, item);
-      const lines = entries.slice(offset).map(compact);
-      if (isCut) lines.push(`[cut: the node lists only ${entries.length} entries]`);
-      const note = outputs ? "[the directory is unavailable; these are only its outputs]\n" : "";
-      return note + (await firstLines(lines, (shown) => `pass the offset ${offset + shown}`));
-    });
-  },
-};
-
-async function readPart(file: FetchedFile, offset: number): Promise<string> {
-  const { sizeBytes } = file;
-  // Reading the first response also closes it.
-  const start = await firstBytes(file);
-  if (offset >= sizeBytes) return `[the file has ${sizeBytes} bytes]`;
-  const bytes = offset === 0 ? start : await firstBytes(await file.rest(offset));
-  let end = Math.min(bytes.length, room);
-  // Cut before a character, not between its bytes.
-  while (end > room - 3 && (bytes[end] ?? 0) >> 6 === 0b10) end -= 1;
-  const part = bytes.subarray(0, end);
-  if (part.includes(0))
-    refuse(`this is a binary file of ${sizeBytes} bytes; download it with \`blanket get\`.`);
-  const replaced = isUtf8(part) ? "" : "\n[bytes that are not UTF-8 were replaced]";
-  const more = `\n[cut: the file has ${sizeBytes} bytes; pass the offset ${offset + end}]`;
-  return part.toString() + replaced + (end < bytes.length ? more : "");
-}
-
-async function firstBytes(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  let bytes = Buffer.alloc(0);
-  for await (const chunk of chunks) {
-    bytes = Buffer.concat([bytes, chunk]);
-    if (bytes.length > room) break;
-  }
-  return bytes;
 }

@@ -1,28 +1,23 @@
 import { hash } from "node:crypto";
 
-import type { NewTask } from "../../client/submit.ts";
 import type { CallerView } from "../../core/access/caller.ts";
 import { limits } from "../../core/limits.ts";
 import { inputRulesOf, isPassed } from "../../core/rights/restriction.ts";
 import type { RestFieldName } from "../../core/spec/user-fields.ts";
 import type { Hook } from "../../core/task-type/hook-table.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
+import { commandType, submit, type SubmitInput, type Variables } from "./submission.ts";
 import {
-  type Call,
   compact,
   firstLines,
   inputOf,
-  refuse,
   room,
   shortened,
-  summaryOf,
   text,
   texts,
   type Tool,
   whole,
 } from "./tool.ts";
-
-type Variables = Readonly<Record<string, unknown>>;
 
 interface Declared {
   readonly name: string;
@@ -30,8 +25,6 @@ interface Declared {
   readonly description?: string;
   readonly value?: unknown;
 }
-
-const commandType = "bash_task";
 
 export const types: Tool<{ offset?: number }> = {
   name: "types",
@@ -51,10 +44,49 @@ export const types: Tool<{ offset?: number }> = {
 };
 
 /** `submit`, and one tool for each type. The node lists only the types that the caller may use. */
-export function submitTools(caller: CallerView, all: readonly TaskTypeView[]): readonly Tool[] {
+export function submitTools(
+  caller: CallerView,
+  all: readonly TaskTypeView[],
+  directory?: string,
+): readonly Tool[] {
   const valid = all.filter((type) => type.valid);
-  const tools = valid.flatMap((type) => typeTool(caller, type) ?? []).slice(0, limits.typeToolsMax);
-  return [submitTool(caller, valid.length - tools.length), ...tools];
+  // The shipped types are examples, unless someone has made the token for them.
+  const isExample = ({ shipped }: TaskTypeView) => shipped === true && !caller.types;
+  const toolsOf = (some: readonly TaskTypeView[]) =>
+    some.flatMap((type) => typeTool(caller, type) ?? []);
+  const own = valid.filter((type) => !isExample(type));
+  const tools = toolsOf(own).slice(0, limits.typeToolsMax);
+  const examples = toolsOf(valid.filter(isExample)).map((tool) => ({ ...tool, isUnlisted: true }));
+  const inputs = inputArguments(caller, valid, directory);
+  return [submitTool(caller, inputs, own.length - tools.length), ...tools, ...examples];
+}
+
+/** The files and the items of a task. */
+function inputArguments(
+  caller: CallerView,
+  valid: readonly TaskTypeView[],
+  directory = "the project's directory",
+): object {
+  const takesFiles =
+    !caller.types || valid.some((type) => inputRulesOf(type.name, type).uploadPaths.length > 0);
+  return {
+    ...(takesFiles && {
+      files: texts(
+        `Files and directories to send, relative to ${directory}, or "." for all. Each keeps its path, unless you write PATH:DEST.`,
+      ),
+    }),
+    matrix: {
+      type: "object",
+      description:
+        'A sweep with a member for each combination of these variables, such as {"lr": [0.1, 0.01]}.',
+    },
+    items: texts("A sweep with a member for each item, which it gets as $BLANKET_ITEM."),
+    range: text("A sweep with a member for each number, such as 1-100."),
+    ...(!caller.types && {
+      each: text("A sweep with a member for each line of this local file, or each row of a .csv."),
+    }),
+    maxParallel: whole("The most members that run at once."),
+  };
 }
 
 /** False leaves an option out, because each argument takes room in the model's context. */
@@ -104,16 +136,22 @@ function optionArguments(isRestricted: boolean): Readonly<Record<string, object>
 
 function submitTool(
   { types: allowed }: CallerView,
+  inputs: object,
   withoutTool: number,
-): Tool<{ type?: string; command?: string; variables?: Variables }> {
+): Tool<SubmitInput> {
   const takesCommand = allowed?.includes(commandType) ?? true;
   const properties = {
-    ...(takesCommand && { command: text("A bash command line, instead of a type.") }),
+    ...(takesCommand && {
+      command: text(
+        "A bash command line, instead of a type. In a sweep, {} is the item and {NAME} a variable of the matrix.",
+      ),
+    }),
     type: text("The task type."),
     variables: { type: "object", description: "Environment variables, by name." },
     key: text("An idempotency key: a repeated call returns the first task."),
     tags: texts("Tags that the node must have."),
     after: texts("The ids of tasks that must succeed first."),
+    ...inputs,
     ...optionArguments(Boolean(allowed)),
   };
   const others = ` Task types without a tool of their own: ${withoutTool}; call types to see all.`;
@@ -122,11 +160,7 @@ function submitTool(
     description: `Submit a task, and return its id without waiting.${withoutTool > 0 ? others : ""}`,
     annotations: { readOnlyHint: false },
     inputSchema: takesCommand ? inputOf(properties) : inputOf(properties, "type"),
-    run(call, { type, command, variables, ...fields }) {
-      if ((type === undefined) === (command === undefined)) refuse("pass either command or type.");
-      const environment = { ...variables, ...(command && { DEFAULT_COMMAND: command }) };
-      return submit(call, { ...fields, type: type ?? commandType, environment });
-    },
+    run: submit,
   };
 }
 
@@ -145,7 +179,7 @@ function typeTool(caller: CallerView, type: TaskTypeView): Tool<Variables> | und
     annotations: { readOnlyHint: false },
     inputSchema: inputOf(variables, ...required),
     takesVariables: true,
-    run: (call, environment) => submit(call, { type: name, environment }),
+    run: (call, given) => submit(call, { type: name, variables: given }),
   };
 }
 
@@ -190,10 +224,4 @@ function hookVariables({ hook = [] }: TaskTypeView): readonly Declared[] {
       description: `A webhook would set it from ${pointer} in its payload.`,
     })),
   );
-}
-
-async function submit({ client, signal }: Call, request: NewTask): Promise<string> {
-  signal.throwIfAborted();
-  const { task, created, warnings } = await client.submit(request);
-  return compact({ ...summaryOf(task), created, warnings });
 }

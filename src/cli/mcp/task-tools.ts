@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { cursorAfter } from "../../client/follow/task-pages.ts";
+import { waitForAny } from "../../client/follow/wait-for-any.ts";
 import { undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { hasFailed, type TaskState } from "../../core/task/state.ts";
@@ -8,6 +9,8 @@ import { readStates } from "../flags/read-flag.ts";
 import { explainWait } from "../groups/explain.ts";
 import { itemViews } from "../groups/failures.ts";
 import { renderWhy } from "../present/why.ts";
+import { forAgent } from "./advice.ts";
+import { sortedMembers } from "./sweep-results.ts";
 import {
   choose,
   compact,
@@ -54,6 +57,7 @@ function itemLines(
 interface ListInput {
   readonly states?: readonly string[];
   readonly group?: string;
+  readonly sort?: string;
   readonly limit?: number;
   readonly cursor?: string;
 }
@@ -69,11 +73,20 @@ export const list: Tool<ListInput> = {
     since: text("Only tasks that ended, or else were submitted, since this RFC 3339 time."),
     mine: { type: "boolean", description: "Only your own tasks." },
     group: text("List the members of the group, or the items of the pack, with this id."),
+    sort: text(
+      "With group: sort by this result, and add the parameters. loss is lowest first, and score:desc highest first.",
+    ),
     limit: whole("Default: 20.", 100),
     cursor: text("Continues a list that was cut."),
   }),
-  async run({ client }, { states: words, group, limit = 20, cursor, ...filter }) {
+  async run({ client }, { states: words, group, sort, limit = 20, cursor, ...filter }) {
     const states = words?.length ? readStates("states", words) : undefined;
+    if (sort !== undefined) {
+      const [other] = cursor === undefined ? Object.keys(filter) : ["cursor"];
+      if (other) refuse(`only states can select the members to sort; leave out ${other}.`);
+      if (group === undefined) refuse("sort orders the members of a sweep; pass its id as group.");
+      return sortedMembers(client, { group, sort, states, limit });
+    }
     const parent = group === undefined ? undefined : await client.task(group);
     if (parent?.pack) {
       const [other] = Object.keys(filter);
@@ -94,7 +107,14 @@ export const list: Tool<ListInput> = {
   },
 };
 
-export const show: Tool<{ id: string; index?: string; wait?: number }> = {
+interface ShowInput {
+  readonly id: string;
+  readonly others?: readonly string[];
+  readonly index?: string;
+  readonly wait?: number;
+}
+
+export const show: Tool<ShowInput> = {
   name: "show",
   description: "Show a task: its state, exit code, variables, result and attempts.",
   annotations: { readOnlyHint: true },
@@ -103,19 +123,31 @@ export const show: Tool<{ id: string; index?: string; wait?: number }> = {
       id: taskId,
       index: itemIndex,
       wait: whole("First wait up to this many seconds for it to end.", limits.toolWaitSecondsMax),
+      others: texts("More ids. Shows whichever of all these tasks ends first."),
     },
     "id",
   ),
-  async run({ client, signal }, { id, index, wait = 0 }) {
+  async run({ client, signal }, { id, others, index, wait = 0 }) {
     const waiting = { timeoutMs: wait * 1_000, signal };
+    if (others !== undefined) {
+      if (index !== undefined) refuse("index selects an item of one pack; leave out others.");
+      const first = await waitForAny(client, [id, ...others], waiting).catch(
+        undefinedIf("WAIT_TIMEOUT"),
+      );
+      return first ? details(client, first) : "[none of these tasks has ended; wait again]";
+    }
     const ended = wait > 0 && (await client.wait(id, waiting).catch(undefinedIf("WAIT_TIMEOUT")));
     const { task } = await choose(client, ended || (await client.task(id)), index);
-    if (task.private) return compact({ ...summaryOf(task), resources: task.resources });
-    // The fields that can be long come last, where a cut takes them first.
-    const { defaultEnv, attempts, files, ...rest } = task;
-    return compact({ ...(await describe(client, task)), ...rest, defaultEnv, attempts, files });
+    return details(client, task);
   },
 };
+
+async function details(client: Client, task: TaskView): Promise<string> {
+  if (task.private) return compact({ ...summaryOf(task), resources: task.resources });
+  // The fields that can be long come last, where a cut takes them first.
+  const { defaultEnv, attempts, files, ...rest } = task;
+  return compact({ ...(await describe(client, task)), ...rest, defaultEnv, attempts, files });
+}
 
 export const why: Tool<{ id: string }> = {
   name: "why",
@@ -126,7 +158,9 @@ export const why: Tool<{ id: string }> = {
     const found = await client.why(id);
     const screen = { columns: undefined, colour: false, now: Date.now() };
     const needsOthers = found.task.group || found.task.state === "BLOCKED";
-    return needsOthers ? explainWait(client, found, screen) : renderWhy(found, screen);
+    return forAgent(
+      needsOthers ? await explainWait(client, found, screen) : renderWhy(found, screen),
+    );
   },
 };
 

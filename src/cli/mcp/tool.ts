@@ -8,6 +8,14 @@ import { taskName } from "../../present/task-name.ts";
 export interface Call {
   readonly client: Client;
   readonly signal: AbortSignal;
+  /** The real path below which the agent can send files. Undefined if it can send none. */
+  readonly directory?: string | undefined;
+}
+
+export interface Image {
+  /** In base64. */
+  readonly data: string;
+  readonly mimeType: string;
 }
 
 export interface Tool<Input = never> {
@@ -17,7 +25,9 @@ export interface Tool<Input = never> {
   readonly annotations: { readonly readOnlyHint: boolean };
   /** Its arguments are a task's variables, for which "", 0 and false are values. */
   readonly takesVariables?: true;
-  run(call: Call, input: Input): Promise<string>;
+  /** It can be called, but takes no room in the model's context. */
+  readonly isUnlisted?: boolean;
+  run(call: Call, input: Input): Promise<string | Image>;
 }
 
 // Some clients reject unions and references, so each argument has one plain type.
@@ -95,6 +105,7 @@ export function summaryOf(task: TaskView): object {
     step,
     index,
     item,
+    result: task.result,
     createdAt,
     group: group?.kind,
   };

@@ -16,11 +16,20 @@ export function findJobScript(
   uploads: readonly UploadFile[],
   cwd: string | undefined,
 ): string | undefined {
-  return scriptsRunBy(command)
-    .values()
-    .flatMap((script) => localPathsOf(script, uploads, cwd))
+  return localScriptsOf(command, uploads, cwd)
     .map(readIfJobScript)
     .find((text) => text !== undefined);
+}
+
+/** The local paths at which the scripts of a command may be. */
+export function localScriptsOf(
+  command: string,
+  uploads: readonly UploadFile[],
+  cwd: string | undefined,
+): IteratorObject<string> {
+  return scriptsRunBy(command)
+    .values()
+    .flatMap((script) => localPathsOf(script, uploads, cwd));
 }
 
 function localPathsOf(

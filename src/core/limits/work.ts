@@ -151,6 +151,8 @@ export const workLimits = {
   toolResultCharactersMax: 20_000,
   /** One description, error or field in it. */
   toolTextCharactersMax: 1_000,
+  /** An image in a result. Some clients reject a result above 1 MB, and base64 adds a third. */
+  toolImageBytesMax: 700_000,
   /** Clients allow 64 characters, including a prefix such as `mcp__blanket__`. */
   toolNameMax: 48,
   /** Clients reject a longer name of an argument. */

@@ -139,10 +139,10 @@ test("the reference MCP client gets the tools of its token, and bounded results"
   }
   const read = ["list", "show", "why", "logs", "files", "types"];
   expect(answers.map(({ tools }) => Object.keys(tools))).toEqual([
-    read,
-    read,
+    [...read, "cluster"],
+    [...read, "cluster"],
     [...read, "cancel", "submit", frogs],
-    expect.arrayContaining(["run_echo_task", frogs]),
+    [...read, "cluster", "cancel", "submit", frogs],
   ]);
   expect(answers[2].tools[frogs]).toMatchObject({
     properties: { N: { type: "integer", description: "How many." } },

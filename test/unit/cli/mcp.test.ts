@@ -50,7 +50,9 @@ const cluster = {
   taskTypes: () => [{ name: "job", valid: true, environment: { optional } }],
   task: () => task,
   tasks: () => [task],
-  submit: () => ({ task }),
+  submit: () => ({ task, warnings: [] }),
+  gpus: () => ({ gpus: [], nodes: [], missingNodes: [] }),
+  dataSets: () => [],
   readOutput: () => [],
   resultFile: () => undefined,
   resultDirectory: () => ({ entries: [] }),
@@ -69,7 +71,7 @@ async function call(name, given, answers = {}) {
 }
 
 const fillers = { string: "", integer: 0, boolean: false, array: [], object: {} };
-const optionalArguments = (await offeredTools(cluster, false))
+const optionalArguments = (await offeredTools({ client: cluster }, false))
   .filter(({ name }) => name !== "run_job")
   .flatMap(({ name, inputSchema: { properties, required } }) =>
     Object.keys(properties)
@@ -145,7 +147,7 @@ test("a hook's undeclared variables are arguments, except for a restricted token
   const environment = { optional: [{ name: "N", type: "integer" }] };
   const taskTypes = () => [{ name: "build", valid: true, hook, environment }];
   const { sent } = await call("run_build", { COMMIT: "abc", N: 1 }, { taskTypes });
-  expect(sent.submit).toEqual([{ type: "build", environment: { COMMIT: "abc", N: 1 } }]);
+  expect(sent.submit[0]).toEqual({ type: "build", environment: { COMMIT: "abc", N: 1 } });
   const [, restricted] = submitTools({ types: ["build"] }, taskTypes());
   expect(Object.keys(restricted.inputSchema.properties)).toEqual(["N"]);
 });
