@@ -36,7 +36,7 @@ export async function follow(shell: Pick<Terminal, "run">, steps: readonly Step[
   }
 }
 
-function patternOf(output: string): RegExp {
+export function patternOf(output: string): RegExp {
   const parts = output.split("…").map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&"));
   return new RegExp(`^${parts.join(".+")}$`);
 }

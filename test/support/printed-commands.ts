@@ -41,6 +41,7 @@ export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { start: ".ci/run ", why: "runs these tests" },
   { page: "README.md", start: "bin/blanket token |", why: inNamespaces },
   { page: "README.md", start: "blanket run -t node:otter", why: inNamespaces },
+  { page: "docs/agents.md", why: "has calls over MCP; see test/e2e/agents/guide.test.ts" },
   { page: "docs/backup.md", section: "Restore a cluster", why: "see cluster-backup.test.ts" },
   { page: "docs/backup.md", section: "Restore a data directory", why: "see node-restore.test.ts" },
   { page: "docs/cli.md", why: "test/unit/cli/command-table.test.ts parses every example" },
