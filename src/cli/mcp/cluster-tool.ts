@@ -32,13 +32,6 @@ function orNone(lines: readonly string[], what: string): readonly string[] {
 
 /** One line for the equal cards of each node. */
 function gpuLines(gpus: readonly GpuView[]): readonly string[] {
-  const isFree = (gpu: GpuView) => currentState(gpu) === "free" && gpu.keptFor === undefined;
-  const kindOf = ({ node, model, memoryBytesTotal: bytes }: GpuView) => ({
-    node,
-    gpuModel: model,
-    // Rounded down, so that a task that asks for this size fits the card.
-    gpuMemory: bytes === null ? null : `${Math.floor(bytes / 1e8) / 10}GB`,
-  });
   const kinds = Map.groupBy(gpus, (gpu) => JSON.stringify(kindOf(gpu)));
   return [...kinds.values()].map((cards) =>
     compact({
@@ -47,4 +40,14 @@ function gpuLines(gpus: readonly GpuView[]): readonly string[] {
       free: cards.filter(isFree).length,
     }),
   );
+}
+
+function isFree(gpu: GpuView): boolean {
+  return currentState(gpu) === "free" && gpu.keptFor === undefined;
+}
+
+function kindOf({ node, model, memoryBytesTotal: bytes }: GpuView): object {
+  // Rounded down, so that a task that asks for this size fits the card.
+  const gpuMemory = bytes === null ? null : `${Math.floor(bytes / 1e8) / 10}GB`;
+  return { node, gpuModel: model, gpuMemory };
 }

@@ -64,10 +64,9 @@ function isKeyStore(name: string): boolean {
 }
 
 function isPrivate(names: readonly string[]): boolean {
-  const isUntracked = () => false;
   return names.some(
     (name, index) =>
-      isKeyStore(name) || privateKind(name.toLowerCase(), index < names.length - 1, isUntracked),
+      isKeyStore(name) || privateKind(name.toLowerCase(), index < names.length - 1, () => false),
   );
 }
 
