@@ -43,6 +43,8 @@ export interface RetryChanges extends TaskChanges {
   readonly dryRun?: boolean;
   /** Starts over instead of resuming from checkpoints. */
   readonly fresh?: boolean;
+  /** Runs all of a group again as a new group. The original keeps its results. */
+  readonly copy?: boolean;
   /** Also retries a HELD task, which may then run twice. */
   readonly force?: boolean;
 }

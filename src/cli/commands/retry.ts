@@ -34,6 +34,10 @@ const retryFlags = {
     value: "PATH",
     summary: "Also repeat this step or member, and what depends on it; repeatable.",
   },
+  copy: {
+    kind: "switch",
+    summary: "Run all of a group again as a new group, and keep the original with its results.",
+  },
   fresh: { kind: "switch", summary: "Start over instead of resuming from checkpoints." },
   "dry-run": { kind: "switch", summary: "Print what would run, and change nothing." },
   wait: {
@@ -54,7 +58,7 @@ export class Retry extends Command {
   static override summary = "Run ended tasks again, optionally with changes.";
   static override description = [
     "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task of the last 7 days, or of --since and --until, that has not been retried yet; with --force, it selects every HELD task instead.",
-    "A group keeps its id. An array reruns only the members that did not succeed, unless a variable or a file that they use has changed, also in their --cwd. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr.",
+    "A group keeps its id. An array reruns only the members that did not succeed, unless a variable or a file that they use has changed, also in their --cwd. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr. To repeat a whole group with the files that it was sent with, also one that succeeded, pass --copy.",
     "A task from `submit ./flow.toml` keeps the file as it was sent. To use your edits to it or to its included files, pass -f flow.toml, or put the file after the id. Each edited upload needs its own -f too.",
     "--from takes the paths that `logs` prints, such as build, align/7, sub/step or an index of an array. align/failed names the members that failed under allow_failure.",
     "A task or member that did not succeed resumes from its checkpoint, if it saved one.",
@@ -67,12 +71,13 @@ export class Retry extends Command {
     "blanket retry last -f flow.toml",
     "blanket retry thumbs --memory 8GB --wait",
     "blanket retry release --from build --dry-run",
+    "blanket retry sweep --copy --wait",
     "blanket retry all -s ERROR -t render",
   ];
   static override args = { id: idsArgument };
   static override flags = oclifFlags(retryFlags);
   static override usualFlags = {
-    Flags: ["wait", "follow", "from", "dry-run", "yes"],
+    Flags: ["wait", "follow", "from", "copy", "dry-run", "yes"],
     Changes: ["env", "file", "memory", "timeout"],
     Filters: ["states", "since"],
   };
@@ -90,11 +95,13 @@ export class Retry extends Command {
     const { from, "dry-run": dryRun, force, quiet, json } = flags;
     if (dryRun) refuseFlags(flags, ["wait", "follow"], "cannot be used with --dry-run");
     if (args.id.includes("-")) refuseFlags(flags, ["stdin"], "and - cannot both read stdin");
+    if (flags.copy) refuseFlags(flags, ["from", "force"], "cannot be used with --copy");
     const changes = {
       ...readChanges({ ...flags, name: undefined, label: undefined }),
       ...(from && { from }),
       ...(dryRun && { dryRun }),
       ...(force && { force }),
+      ...(flags.copy && { copy: true }),
       ...(flags.fresh && { fresh: true }),
     };
     const client = connect(flags);
@@ -110,7 +117,7 @@ export class Retry extends Command {
     );
     fromFile.sayIfUnchanged(tasks);
     warnOfChangedSchedules(tasks);
-    if (!flags.fresh && !quiet && !json) await sayResumed(client, tasks, dryRun);
+    if (!flags.fresh && !flags.copy && !quiet && !json) await sayResumed(client, tasks, dryRun);
     await saySkipped(client, tasks, args.id, flags);
     await warnOfLeftovers(tasks[0], flags);
     await awaitEnds(client, tasks, flags);
@@ -169,7 +176,10 @@ async function retryAll(
       return { ...task, steps };
     },
     tell: (task) =>
-      [retrySentence(task, isDryRun), ...(isDryRun ? planLines(task, flags.from) : [])].join("\n"),
+      [
+        retrySentence(task, isDryRun, flags.copy),
+        ...(isDryRun ? planLines(task, flags.from) : []),
+      ].join("\n"),
     // stdout is reserved for the output of the tasks.
     isSilent: follow,
   });
@@ -213,11 +223,11 @@ async function sayResumed(client: Client, tasks: readonly Retried[], isDryRun: b
 
 function sayPlans(
   tasks: readonly Retried[],
-  { force, follow, from }: GivenFlags<typeof retryFlags>,
+  { force, follow, from, copy }: GivenFlags<typeof retryFlags>,
 ): void {
   for (const task of tasks) {
     const plan = force ? [] : planLines(task, from);
-    if (follow) say(retrySentence(task, false));
+    if (follow) say(retrySentence(task, false, copy));
     else if (plan.length > 0 && tasks.length > 1) say(`${shortId(task.id)}:`);
     for (const line of plan) say(line);
   }

@@ -16,13 +16,13 @@ import { shortId } from "../present/short-id.ts";
 export type Retried = TaskView & { readonly steps: readonly StepRetryView[] };
 
 /** One line that says how much runs again. */
-export function retrySentence(task: Retried, isDryRun: boolean): string {
+export function retrySentence(task: Retried, isDryRun: boolean, isCopy = false): string {
   const id = shortId(task.id);
   if (isDryRun) {
     if (task.steps.length > 0) return `${id} would rerun ${share(task)}`;
     return `${id} would ${isFinal(task.state) ? "" : "be given up if it is HELD, and "}run again as a new task`;
   }
-  return task.group
+  return task.group && !isCopy
     ? `${id} reruns ${share(task)} (blanket wait ${id})`
     : taskSentence(task, Date.now());
 }

@@ -108,6 +108,11 @@ export const retryTask = {
           description: "Retry the task even if it is HELD. The command may then run twice.",
         }),
       ),
+      copy: Type.Optional(
+        Type.Boolean({
+          description: "Run all of a group again as a new group. The original keeps its results.",
+        }),
+      ),
       fresh: Type.Optional(
         Type.Boolean({
           description:

@@ -46,6 +46,8 @@ export interface RetryOptions extends Changer {
   readonly from?: readonly string[];
   /** Checkpoints are not passed on. */
   readonly isFresh?: boolean | undefined;
+  /** A group runs again in full as a new group, and the original stays as it is. */
+  readonly isCopy?: boolean | undefined;
   /** Nothing is changed. */
   readonly isDryRun?: boolean;
   /** As in a spec. Set for a restricted token. */

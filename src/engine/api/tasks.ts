@@ -4,7 +4,7 @@ import { stillCounts } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
-import { isPack } from "../../core/spec/kinds.ts";
+import { isGroup, isPack } from "../../core/spec/kinds.ts";
 import type { Membership } from "../../core/spec/progress.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { runLine } from "../../core/stream/run-line.ts";
@@ -60,6 +60,7 @@ import { assertRevisionOf } from "../tasks/change-task.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { Editor } from "../tasks/edit.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
+import { assertCopyStandsAlone, copyGroup } from "./copy-group.ts";
 import { explainTask, type ExplainDeps } from "./explain.ts";
 import { assertDeclared, isStrict } from "./input-rules.ts";
 import { asksForLast, newestTask, type NewestTaskDeps } from "./newest-task.ts";
@@ -271,19 +272,20 @@ async function retry(
   ...[idOrPrefix, submittedBy, isForced, revisions, options = {}]: Parameters<TaskControl["retry"]>
 ): ReturnType<TaskControl["retry"]> {
   const { presenter, taskActions, submitter } = deps;
-  const { edit: given = {}, from = [], inherits, isFresh } = options;
+  const { edit: given = {}, from = [], inherits, isFresh, isCopy } = options;
   assertReady(deps);
   const found = await deps.lookup.record(idOrPrefix);
   const { spec, value } = found.decided;
   assertNotMember(deps, found.id, "retry");
   assertNotKeptRunning(found, presenter);
   if (deps.options.strictEnvironment) await assertDeclared(deps, { ...given, type: spec.type });
+  if (isCopy) assertCopyStandsAlone(from, isForced);
   const isFinished = value.phase === "CLOSED" || found.forced;
   if (isFinished) assertRevisionOf(found, revisions);
   else if (isForced !== true)
     throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
   const edit = await sealSecrets(deps, spec.type, given, options.isDryRun);
-  if (isResumable(found)) {
+  if (isResumable(found) && !isCopy) {
     const asked = { ...options, edit, by: submittedBy };
     const { record, steps } = await retryGroup(deps, found, asked, (start) =>
       retryInTurn(deps, found, start),
@@ -299,6 +301,10 @@ async function retry(
   assertSpecSize(revised);
   if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);
   const limited = retriedUnderTimeoutMax(deps, revised, edit, options.rights);
+  if (isCopy && isGroup(spec)) {
+    const record = options.isDryRun ? found : await copyGroup(deps, found, limited);
+    return { ...presenter.show(record), steps: [] };
+  }
   const checked = await withPathsChecked(deps, found, limited, from);
   const { spec: copy, steps } = await withKeptWork(deps, found, checked, from);
   if (options.isDryRun) return { ...presenter.show(found), steps };

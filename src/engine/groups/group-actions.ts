@@ -80,7 +80,7 @@ export async function retryGroup(
     return retryGroup(deps, await takenOver(deps, group), options, inTurn);
   const { spec, steps, isPlain } = await planRetry(deps, group, options);
   if (ownState(group) === "SUCCESS" && !steps.some(({ action }) => action === "run")) {
-    const advice = repeatAdvice(await deps.plans.of(decided.spec), decided.spec);
+    const advice = repeatAdvice(await deps.plans.of(decided.spec), group);
     throw refused(group, `succeeded, so it has nothing to retry; ${advice}`);
   }
   // Its members would wait for files that no node has.

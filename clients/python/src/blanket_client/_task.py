@@ -140,10 +140,11 @@ class Task(Identified):
         self._client.cancel(ids=[self.id])
         self.refresh()
 
-    def retry(self, file: LocalPath | None = None) -> Task:
+    def retry(self, file: LocalPath | None = None, *, copy: bool = False) -> Task:
         """Runs an ended task again. A group keeps its id, and repeats only what failed or changed.
 
         file: the new version of the file that was submitted. Its included files are sent too.
+        copy: runs all of a group again as a new group. The original keeps its results.
         """
         if self._ambiguity is not None:
             raise self._ambiguity
@@ -156,7 +157,9 @@ class Task(Identified):
             warn_of_unsent(self.fields, is_file_sent=file is not None)
         uploads = [] if file is None else read_type_file(file)[1]
         blobs = [upload.blob for upload in uploads]
-        body = {"uploads": [upload.to_json() for upload in uploads]} if uploads else {}
+        body: Json = {"uploads": [upload.to_json() for upload in uploads]} if uploads else {}
+        if copy:
+            body["copy"] = True
 
         def post(node: Node) -> Any:
             send_missing(node, blobs)

@@ -95,7 +95,8 @@ function serveRetry(app: FastifyInstance, deps: Deps): void {
   serve(app, retryWithChanges, async (request, reply) => {
     const control = controlFor(request, deps.control);
     const { data = {}, files: parts } = await readBody(request, deps);
-    const { from = [], dryRun: isDryRun = false, force, fresh, ...changes } = checkRetry(data);
+    const { from = [], dryRun: isDryRun = false, force, fresh, ...rest } = checkRetry(data);
+    const { copy: isCopy, ...changes } = rest;
     const { removedFiles = [], ...fields } = parseEdit(changes);
     const files = await allUploads(control, changes, parts);
     // Even an empty list would count as a change.
@@ -109,7 +110,7 @@ function serveRetry(app: FastifyInstance, deps: Deps): void {
       submitterOf(request),
       force,
       revisionsOf(request),
-      { edit, from, isDryRun, isFresh: fresh },
+      { edit, from, isDryRun, isFresh: fresh, isCopy },
     );
     if (isDryRun) return { task, steps };
     return reply.header("location", `/task/${task.id}`).code(201).send({ task, steps });

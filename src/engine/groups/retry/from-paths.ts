@@ -6,6 +6,7 @@ import { BlanketError } from "../../../core/errors.ts";
 import { preciseRetriesFeature } from "../../../core/features.ts";
 import type { Plan, PlanStep } from "../../../core/group/plan.ts";
 import type { Redo, StepChange } from "../../../core/group/rounds.ts";
+import { shortIdDigits } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
 import type { TaskRecord } from "../../../core/record/record.ts";
 import { isGroup, isGang } from "../../../core/spec/kinds.ts";
@@ -195,11 +196,13 @@ function invalid(problem: string): BlanketError {
 }
 
 /** How to repeat a group that has succeeded. */
-export function repeatAdvice(plan: Plan, { array, progress }: TaskSpec): string {
-  if (array?.isGang || array?.pack) return "submit it again to repeat it";
+export function repeatAdvice(plan: Plan, { id, decided }: TaskRecord): string {
+  const { array, progress } = decided.spec;
+  const whole = `\`blanket retry ${id.slice(0, shortIdDigits)} --copy\` repeats all of it as a new group`;
+  if (array?.isGang || array?.pack) return whole;
   const flags = plan
     .filter((_, number) => progress?.steps[number] === stepCodes.excused)
     .map(({ name, items }) => `--from ${name}${items ? `/${failedMembers}` : ""}`);
   if (flags.length > 0) return `to repeat what failed under allow_failure, use ${flags.join(" ")}`;
-  return `use --from ${array ? "INDEX" : "STEP"}, or submit it again to repeat it`;
+  return `${whole}, and --from ${array ? "INDEX" : "STEP"} repeats a part`;
 }

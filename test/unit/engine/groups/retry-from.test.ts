@@ -118,3 +118,23 @@ once = { command = "once", retry.attempts = 1 }`,
   const [first, second] = runsOf("plain");
   expect(second.startedAt - first.endsAt).toBeGreaterThan(10_000);
 });
+
+test("a copy repeats all of a group, and leaves the original as it is", async () => {
+  const cluster = await start();
+  const { workflow, ended, repeated, retryWith, retry, runs, labels } = cluster;
+  const run = await ended(await workflow(samples));
+  await expect(retry(run)).rejects.toThrow(`blanket retry ${run.id.slice(0, 8)} --copy`);
+  const all = labels().toSorted();
+  await repeated(run, "align/2");
+  const before = await ended(run);
+  runs.length = 0;
+  expect((await retryWith(run, { isCopy: true, isDryRun: true })).id).toBe(run.id);
+  const copy = await ended(await retryWith(run, { isCopy: true }));
+  expect(copy).toMatchObject({ state: "SUCCESS", retryOf: null });
+  expect(copy.id).not.toBe(run.id);
+  expect(labels().toSorted()).toEqual(all);
+  expect(await ended(run)).toEqual(before);
+  await expect(retryWith(run, { isCopy: true, from: ["index"] })).rejects.toMatchObject({
+    code: "FIELD_INVALID",
+  });
+});
