@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { accepted } from "../../core/group/member-records.ts";
+import { shortIdDigits } from "../../core/ids.ts";
 import { votersOf, type TaskRecord } from "../../core/record/record.ts";
 import {
   type Dependency,
@@ -8,6 +9,7 @@ import {
   whyUnmet,
 } from "../../core/spec/dependency.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
+import { comparePositions } from "../../core/task/filter.ts";
 import { hasFailed, isFinal, ownState, type TaskState } from "../../core/task/state.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import { latestOf } from "../submission/latest-retry.ts";
@@ -64,7 +66,10 @@ export async function release(deps: ReleaseDeps, task: TaskRecord): Promise<Prop
     return end ? { ...each, ended: kindOf(end) } : each;
   });
   const at = deps.ports.clock.now();
-  const reason = whyUnmet(after, ({ id }) => describeEnd(ends.get(id)?.record));
+  const reason = whyUnmet(after, ({ id }) => {
+    const record = ends.get(id)?.record;
+    return describeEnd(record) + olderSuccessAdvice(deps, record);
+  });
   if (reason !== undefined) {
     const isBroken = after.some(({ on, ended = on }) => on === "success" && ended !== "success");
     return {
@@ -125,6 +130,22 @@ const endings: Readonly<Partial<Record<TaskState, string>>> = {
 
 function describeEnd(record: TaskRecord | undefined): string {
   return (record && endings[ownState(record)]) ?? "was deleted";
+}
+
+/** A name means its newest task. The older one must be visible to whoever can see that task. */
+function olderSuccessAdvice({ replica: { rows } }: ReleaseDeps, record?: TaskRecord): string {
+  const { name, type, account } = record?.decided.spec ?? {};
+  if (record === undefined || name === undefined) return "";
+  const [older] = rows
+    .byName(name)
+    .flatMap((id) => rows.get(id) ?? [])
+    .filter((row) => row.bucket === "SUCCESS" && comparePositions(row, record) < 0)
+    .filter((row) => row.type === type && row.account === account)
+    .filter((row) => rows.ownerOf(row) === rows.ownerOf(record))
+    .toSorted((a, b) => comparePositions(b, a));
+  if (older === undefined) return "";
+  const id = older.id.slice(0, shortIdDigits);
+  return `; an older ${name} succeeded, and --after ${id} uses that`;
 }
 
 async function withInputs(

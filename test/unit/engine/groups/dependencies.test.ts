@@ -258,3 +258,15 @@ describe("a dependency's name", () => {
     await expect(job("next", named("afterany:a"))).rejects.toThrow("--after-any");
   });
 });
+
+test("a task that is skipped names an older success with its dependency's name", async () => {
+  const { script, job, ended } = await startGroupCluster(alone);
+  script.ft = { exits: [0] };
+  await ended(await job("ft", { name: "ft" }));
+  const good = await ended(await job("ft", { name: "ft" }));
+  script.bad = { exits: [1] };
+  await ended(await job("bad", { name: "ft" }));
+  const next = await ended(await job("next", { after: [{ task: "ft", on: "success" }] }));
+  expect(next.state).toBe("SKIPPED");
+  expect(next.reason).toContain(`--after ${good.id.slice(0, 8)}`);
+});
