@@ -12,7 +12,6 @@ const adviceByCode: Partial<Record<BlanketError["code"], string>> = {
 
 const argumentsByFlag: Readonly<Record<string, string>> = {
   "-f": "files",
-  "-e": "the variable",
   "--checkpoint": "checkpointPaths",
   "--cwd": "cwd",
   "--data": "data",
@@ -30,12 +29,18 @@ const argumentsByFlag: Readonly<Record<string, string>> = {
 /** Advice that does not apply, or that has a tool. */
 const phrases: readonly (readonly [pattern: RegExp, replacement: string])[] = [
   [/, and leave out --here|--here, /g, ""],
+  [/pass -e (\w+)=VALUE, or set it in the task's `environment`/g, "set $1 in variables"],
+  [
+    /to send a path, name it with -f/g,
+    "name a path in files to send it, unless it is .env or .git",
+  ],
   [/send them with --no-gitignore, or /g, ""],
   [/create it with (?=`blanket data put)/g, "call cluster for the names, or create it with "],
   [/`blanket ls types`/g, "the tool types"],
   [/`blanket (?:data ls|ls gpus)`/g, "the tool cluster"],
   [/`?blanket ps --group (\w+)`?/g, "list with the group $1"],
-  [/`blanket ps(?: -a)?`/g, "the tool list"],
+  [/`blanket ps -a` lists/g, "Call list to see"],
+  [/`blanket (show|why|logs)`/g, "the tool $1"],
   [/`?blanket (show|why|logs|cancel) ([\da-f-]{8,})`?/g, "$1 with the id $2"],
 ];
 
@@ -48,8 +53,9 @@ export function forAgent(message: string, own = ""): string {
   // The flags of a command for the user stay too.
   const command = /`blanket [^`]*`|(?<=: +|^ +)blanket .*/gm;
   const commandOrFlag = new RegExp(`${command.source}|(?<=^|[ (])--?[a-z][a-z-]*`, "gm");
+  const ownWords = new Set(own.match(/[\w-]+/g));
   text = text.replaceAll(commandOrFlag, (found) =>
-    own.includes(found) ? found : (argumentsByFlag[found] ?? found),
+    ownWords.has(found) ? found : (argumentsByFlag[found] ?? found),
   );
   return command.test(text) ? `${text.trimEnd()}\n${userNote}` : text;
 }

@@ -1,5 +1,6 @@
 // What the arguments of `submit` become: a request and its uploads.
 
+import { statSync } from "node:fs";
 import { posix } from "node:path";
 
 import type { UploadFile } from "../../client/multipart.ts";
@@ -34,6 +35,9 @@ export async function submit(call: Call, input: SubmitInput): Promise<string> {
   if (sources.length > 1) refuse(`a sweep has one list of items; pass ${sources.join(" or ")}.`);
   if (sources.length === 0 && maxParallel !== undefined)
     refuse("maxParallel limits the members of a sweep; leave it out, or pass matrix or items.");
+  const [empty] = Object.entries(matrix ?? {}).find(([, values]) => values?.length === 0) ?? [];
+  if (empty !== undefined)
+    refuse(`${empty} in matrix has no values, so nothing would run; add some.`);
 
   const uploads = files.map((word) => uploadOf(call.directory, word));
   const itemFile = each === undefined ? undefined : itemUpload(call, each);
@@ -49,6 +53,7 @@ export async function submit(call: Call, input: SubmitInput): Promise<string> {
 
 function itemUpload({ directory }: Call, each: string): UploadFile {
   const { path, destination } = uploadOf(directory, each);
+  if (!statSync(path).isFile()) refuse(`${each} is not a file; pass a file of items in each.`);
   const name = posix.basename(destination);
   return { path, destination: posix.join(itemsFolder, name), isUndated: true };
 }

@@ -145,7 +145,7 @@ export const show: Tool<ShowInput> = {
 async function details(client: Client, task: TaskView): Promise<string> {
   if (task.private) return compact({ ...summaryOf(task), resources: task.resources });
   // The fields that can be long come last, where a cut takes them first.
-  const { defaultEnv, attempts, files, ...rest } = task;
+  const { defaultEnv, attempts, files, reason: _inSummary, ...rest } = task;
   return compact({ ...(await describe(client, task)), ...rest, defaultEnv, attempts, files });
 }
 

@@ -4,6 +4,7 @@ import { limits } from "../../core/limits.ts";
 import { itemView } from "../../core/pack/item-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { taskName } from "../../present/task-name.ts";
+import { forAgent } from "./advice.ts";
 
 export interface Call {
   readonly client: Client;
@@ -99,7 +100,7 @@ export function summaryOf(task: TaskView): object {
     ...(task.private && { private: true, owner: task.owner }),
     type,
     state,
-    reason,
+    reason: reason && forAgent(reason),
     exitCode,
     node,
     step,

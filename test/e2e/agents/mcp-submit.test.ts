@@ -65,7 +65,7 @@ test("files keep their paths, and the agent learns what was left out", async () 
   const files = ["./src/", "inner", "src/a.txt:b.txt"];
   const { id, warnings } = await run({ command: "ls -A src; cat inner b.txt", files });
   expect(await text("logs", { id })).toBe("a.txt\ntext\ntext\n");
-  expect(warnings).toEqual([expect.stringMatching(/src\/\.env.* with files\.$/)]);
+  expect(warnings).toEqual([expect.stringMatching(/src\/\.env; name a path in files/)]);
 });
 
 test("nothing from outside the directory, and no key, reaches the cluster", async () => {
@@ -75,7 +75,7 @@ test("nothing from outside the directory, and no key, reaches the cluster", asyn
   const keys = ["src/.env", "alias", "keys", "keys/.ssh", "keys/.ssh/id"];
   const calls = [
     ...[...paths, ...links, ...keys, "missing", "inner:../a"].map((path) => ({ files: [path] })),
-    ...["../outside/notes", "away/notes", "src/.env"].map((each) => ({ each })),
+    ...["../outside/notes", "away/notes", "src/.env", "src"].map((each) => ({ each })),
     { command: `sh ${top}/outside/job.sh` },
     { command: "sh job.sh", cwd: join(top, "outside") },
     { command: "sh away/job.sh", cwd: directory },
@@ -162,8 +162,11 @@ test("errors and explanations name arguments and tools", async () => {
   expect(await text("submit", { type: "nothing" })).toContain("the tool types");
   expect(await text("submit", { command: "true", data: ["nothing"] })).toContain("call cluster");
   const { id } = JSON.parse(await text("submit", { command: "true", cwd: join(top, "missing") }));
-  await expect.poll(() => text("why", { id })).toContain("missing");
-  expect(await text("why", { id })).not.toContain("can run it\n");
+  await node.reaches(id, "ERROR");
+  expect(await text("why", { id })).toMatch(/missing does not exist.* another cwd/);
+  expect(JSON.parse(await text("show", { id })).reason).not.toContain("--cwd");
+  expect(await text("submit", { type: "inbox_example" })).toContain("set INBOX in variables");
+  expect(await text("submit", { command: "true", matrix: { N: [] } })).toMatch(/^FIELD_INVALID/);
 });
 
 test("`wait --any` and `show` with others return the first task that ends", async () => {

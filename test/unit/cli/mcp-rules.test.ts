@@ -28,7 +28,7 @@ test.each([
   ["see `blanket show 0e4f61d2`.", "see show with the id 0e4f61d2."],
   ["write train.py --image {}", "write train.py --image {}"],
 ])("%s becomes %s", (advice, expected) => {
-  expect(forAgent(advice, '{"command":"train.py --image {x}"}')).toBe(expected);
+  expect(forAgent(advice, '{"command":"train.py --image {x} --force"}')).toBe(expected);
 });
 
 test("a command that has no tool is left to the user, with its flags", () => {
