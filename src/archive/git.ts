@@ -1,15 +1,36 @@
 // Asks the user's own Git, which knows the index and every source of patterns.
 
-import { spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 
 import { nameOf } from "./name-bytes.ts";
 
-export function git(cwd: string, words: string) {
-  // A hook's variables would name another repository than the one that the directory is in.
+const settings = ["-c", "core.fsmonitor=false"];
+
+/** A hook's variables would name another repository than the one that the directory is in. */
+function gitEnvironment(): NodeJS.ProcessEnv {
   // oxlint-disable-next-line node/no-process-env -- git inherits the others.
   const { GIT_DIR: _dir, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...env } = process.env;
-  const args = ["-c", "core.fsmonitor=false", ...words.split(" ")];
-  return spawnSync("git", args, { cwd, env, maxBuffer: Infinity });
+  return env;
+}
+
+export function git(cwd: string, words: string) {
+  const options = { cwd, env: gitEnvironment(), maxBuffer: Infinity };
+  return spawnSync("git", [...settings, ...words.split(" ")], options);
+}
+
+/** The output, or undefined if Git is missing, fails or takes too long. */
+export function gitInBackground(
+  cwd: string,
+  words: readonly string[],
+  timeoutMs: number,
+): Promise<Buffer | undefined> {
+  const options = { cwd, env: gitEnvironment(), maxBuffer: Infinity, timeout: timeoutMs };
+  const output = new Promise<Buffer>((resolve, reject) => {
+    execFile("git", [...settings, ...words], { ...options, encoding: "buffer" }, (error, stdout) =>
+      error ? reject(error) : resolve(stdout),
+    );
+  });
+  return output.catch(() => undefined);
 }
 
 /** Git composes names on macOS, where the disk may not. So compare them with `normalize()`. */

@@ -1,5 +1,6 @@
 import { Readable } from "node:stream";
 
+import type { GitState } from "../core/spec/git-state.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import { type Answer, type Body, endpoint } from "./api/endpoint.ts";
 import type { Http } from "./http.ts";
@@ -15,6 +16,8 @@ export interface Upload {
   readonly modifiedAt?: number;
   /** The hash of the list of a tree's modification times. */
   readonly times?: string;
+  /** The commit that it came from. One part of a tree has it. */
+  readonly git?: GitState;
 }
 
 export interface MissingBlobs {
@@ -23,6 +26,8 @@ export interface MissingBlobs {
   readonly bytesMax: number;
   /** The bytes that the node has of broken uploads. */
   readonly received: Readonly<Record<string, number>>;
+  /** Whether uploads may have `git`. */
+  readonly keepsGit?: boolean;
 }
 
 /** The blobs of a task that is about to be submitted, and what decides where it can run. */

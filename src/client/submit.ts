@@ -2,6 +2,7 @@ import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { ArrayLimits } from "../core/spec/array.ts";
 import { automaticKeyOf, isAutomaticKey } from "../core/spec/automatic-key.ts";
+import { formatGitHeader } from "../core/spec/git-state.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { requestOf } from "./api/call.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
@@ -85,9 +86,19 @@ export async function submitTask(
   signal?: AbortSignal,
 ): Promise<SubmittedTask> {
   const { cwdId, ...task } = withKey(given, http);
-  const headers = cwdId === undefined ? {} : { "blanket-cwd-id": cwdId };
+  const cwdGit = await gitOfOwnDirectory(task);
+  const headers = {
+    ...(cwdId !== undefined && { "blanket-cwd-id": cwdId }),
+    ...(cwdGit && { "blanket-cwd-git": formatGitHeader(cwdGit) }),
+  };
   const request = requestOf("POST /task/", {}, bodyOf(task), timeoutFor(task));
   return readAnswer(http.url, await sendKeyed(http, { ...request, headers, signal }, [task]));
+}
+
+/** Only `--here` runs in this very directory. Any other `cwd` may be a node's own copy. */
+async function gitOfOwnDirectory({ cwd, here, sealedEnvironment }: NewTask) {
+  if (!(here || sealedEnvironment) || cwd !== process.cwd()) return undefined;
+  return (await import("./uploads/git-status.ts")).gitStateAround(cwd);
 }
 
 /** Sends a submission. Retries transient failures only if every task has an idempotency key. */

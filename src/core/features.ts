@@ -106,6 +106,9 @@ export const untimedFeature = "untimed";
 /** A node stops a preemptible attempt that has outlived `timeout_max` for any other owner. */
 export const overdueFeature = "overdue";
 
+/** A node ignores the field `git` of uploads when it compares them, and accepts it in an edit. */
+export const commitsFeature = "commits";
+
 /** The oldest release whose nodes may run beside this one. */
 export const baselineRelease = { version: "0.5.0", commit: "703436e2" } as const;
 
@@ -203,6 +206,7 @@ export const supportedFeatures: readonly string[] = [
   "data-version",
   jobScriptsFeature,
   logPlacesFeature,
+  commitsFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

@@ -187,6 +187,7 @@ export function createFakeControl(): FakeControl {
       return { sha256, sizeBytes: bytes.length };
     },
     receivedBytes: () => 0,
+    keepsGit: () => true,
     async findUploads(hashes) {
       const stored = [...fake.blobs].filter(([sha256]) => hashes.includes(sha256));
       return new Map(stored.map(([sha256, bytes]) => [sha256, bytes.length]));

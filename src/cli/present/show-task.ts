@@ -11,6 +11,7 @@ import { statedReason } from "../../core/task/state.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import type { UsageView } from "../../core/task/usage-view.ts";
 import { commandLines } from "../../present/commands.ts";
+import { commitLines } from "../../present/commits.ts";
 import { damagedDataText } from "../../present/damaged-data.ts";
 import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -303,6 +304,7 @@ function optionRows(task: TaskView, now: number): readonly Row[] {
     ...(cwd ? [["runs in", harmless(cwd)] as const] : []),
     ...(task.hasSealedEnvironment ? [["environment", "the submitter's, sealed"] as const] : []),
     ...(task.secretNames ? [["secrets", harmless(task.secretNames.join(", "))] as const] : []),
+    ...commitLines(task).map((line): Row => ["commit", harmless(line)]),
     ...dataRows(task),
     ...(stdin ? [["stdin", harmless(stdin)] as const] : []),
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),

@@ -14,6 +14,7 @@ import {
   includedScripts,
   lineEndingsWarning,
 } from "../../client/uploads/line-endings.ts";
+import { commitOfAll, withCommits } from "../../client/uploads/upload-commits.ts";
 import type { Placement } from "../../config/task-type/match-includes.ts";
 import { isMisnamed } from "../../config/task-type/type-file-name.ts";
 import { whyNotAType } from "../../config/task-type/type-format.ts";
@@ -62,8 +63,12 @@ export async function sendTypeFile(client: Client, path: string): Promise<TypeFi
   }));
   const parts = [partOf(source.toml), ...included];
   const explain = (error: unknown) => explained(error, path);
-  await sendMissing(client, parts);
-  const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
+  const [{ keepsGit }, git] = await Promise.all([
+    sendMissing(client, parts),
+    commitOfAll([path, ...includes.values()]),
+  ]);
+  const listed = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
+  const uploads = keepsGit ? withCommits(listed, new Map([[submittedFilePath, git]])) : listed;
   const type = submittedTypeName(source.name);
   rememberFile(type, source);
   return { fields: { type, uploads }, source, includes, explain };

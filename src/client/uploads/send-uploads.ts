@@ -9,6 +9,7 @@ import { sendLargeBlobs, sendMissing } from "./send-blobs.ts";
 import { sendWhileHashing } from "./send-while-hashing.ts";
 import { contentsOf, readSources, type SourceOptions } from "./sources.ts";
 import { timeListsOf, withTimeLists } from "./tree-times.ts";
+import { commitsOf, withCommits } from "./upload-commits.ts";
 
 /** Submits or edits the task, with `fields` in its body. */
 export type Send<T> = (fields: { readonly uploads?: readonly Upload[] }) => Promise<T>;
@@ -39,9 +40,11 @@ export async function sendUploads<T>(
   send: Send<T>,
 ): Promise<T> {
   const sources = await readSources(given, options);
+  // Git runs while the files are hashed and sent.
+  const commits = commitsOf(sources);
   const repeat: Repeat = (request) =>
     options.key === undefined ? request() : withRetries(policies.submission, request, options);
-  const { bytesMax } = await repeat(() => client.missingBlobs([]));
+  const { bytesMax, keepsGit } = await repeat(() => client.missingBlobs([]));
   const { task = {} } = options;
   const contents = await sendWhileHashing(client, contentsOf(sources, bytesMax), task, options);
   const lists = timeListsOf(sources, contents.length, options);
@@ -54,5 +57,6 @@ export async function sendUploads<T>(
     for (const [path, file] of files) options.sent?.set(path, { ...file, upload: sha256 });
   }
   const all = contents.map(({ upload, sha256 }) => ({ ...upload, sha256 }));
-  return send({ uploads: withTimeLists(all, lists) });
+  const uploads = withTimeLists(all, lists);
+  return send({ uploads: keepsGit ? withCommits(uploads, await commits) : uploads });
 }

@@ -30,6 +30,8 @@ export const resources = Type.Record(text, count);
 
 export const localDirectory = Type.Object({ path: text, node: nodeId, id: text });
 
+export const gitState = Type.Object({ commit: text, isModified: Type.Optional(Type.Boolean()) });
+
 export const fileReference = Type.Object({
   path: text,
   sha256: text,
@@ -39,6 +41,7 @@ export const fileReference = Type.Object({
   private: Type.Optional(Type.Literal(true)),
   modifiedAt: Type.Optional(milliseconds),
   isTimes: Type.Optional(Type.Literal(true)),
+  git: Type.Optional(gitState),
   isList: Type.Optional(Type.Literal(true)),
   slice: Type.Optional(Type.Immutable(Type.Tuple([count, count]))),
   isEnvironment: Type.Optional(Type.Literal(true)),

@@ -4,6 +4,7 @@ import { groupFields } from "./group-schemas.ts";
 import {
   count,
   fileReference,
+  gitState,
   milliseconds,
   namedTexts,
   text,
@@ -66,6 +67,7 @@ export const taskSpec = Type.Object({
   submittedFrom: Type.Optional(taskId),
   isFromRun: Type.Optional(Type.Literal(true)),
   directory: Type.Optional(localDirectory),
+  cwdGit: Type.Optional(Type.Object({ ...gitState.properties, path: text })),
   rights: Type.Optional(rights),
   timeoutMsMax: Type.Optional(Type.Integer({ minimum: 1 })),
   account: Type.Optional(text),

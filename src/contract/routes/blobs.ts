@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
+import { commitPattern } from "../../core/spec/git-state.ts";
 import type { Route } from "../rest/route.ts";
 import { submitProperties } from "../rest/user-fields.ts";
 import { plainBody } from "./shared.ts";
@@ -13,6 +14,20 @@ const Sha256 = Type.String({
   description: "The SHA-256 of the content, as 64 lower-case hexadecimal digits.",
   examples: [exampleSha256],
 });
+
+export const GitState = Type.Object(
+  {
+    commit: Type.String({
+      pattern: commitPattern,
+      examples: ["9fceb02d0ae598e95dc970b74767f19372d61af8"],
+    }),
+    isModified: Type.Optional(Type.Boolean({ description: "The files differ from the commit." })),
+  },
+  {
+    additionalProperties: false,
+    description: "The Git commit that the upload came from. Set it on one part of a directory.",
+  },
+);
 
 /** The field `uploads` of a submission or an edit. */
 export const Uploads = Type.Array(
@@ -47,6 +62,7 @@ export const Uploads = Type.Array(
             "With `unpack`: the SHA-256 of a blob with the modification times for all parts at `path`, as `find -printf '%T@ %P\\0' | gzip` writes them. It counts as one upload.",
         }),
       ),
+      git: Type.Optional(GitState),
     },
     { additionalProperties: false, title: "Upload" },
   ),
@@ -80,6 +96,7 @@ export const findMissingBlobs = {
         description: "The bytes that the node has of each missing blob whose upload broke off.",
         examples: [{}],
       }),
+      keepsGit: Type.Boolean({ description: "All nodes accept `git` in uploads." }),
       keepsTimes: Type.Boolean({
         description: "The node accepts `modifiedAt` and `times` in uploads.",
       }),

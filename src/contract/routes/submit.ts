@@ -2,6 +2,7 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { stepConditions } from "../../core/spec/dependency.ts";
+import { gitHeaderPattern } from "../../core/spec/git-state.ts";
 import type { Route } from "../rest/route.ts";
 import { submitProperties } from "../rest/user-fields.ts";
 import { Uploads } from "./blobs.ts";
@@ -128,6 +129,14 @@ export const submitTask = {
         description:
           "With `true`, a single task does not wait for the nodes that record keys. If most of them are unreachable, it is created without its key, and only this node recognizes a repeat, until it restarts.",
         examples: ["true"],
+      }),
+    ),
+    "Blanket-Cwd-Git": Type.Optional(
+      Type.String({
+        description:
+          "The Git commit of `cwd`, followed by `-modified` if the files differ from it.",
+        examples: ["9fceb02d0ae598e95dc970b74767f19372d61af8-modified"],
+        pattern: gitHeaderPattern,
       }),
     ),
     "Blanket-Cwd-Id": Type.Optional(

@@ -6,6 +6,7 @@ import { deletedParts, deletionCauses } from "../../core/record/holder.ts";
 import { deliveryStates } from "../../core/record/receipt.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
+import { GitState } from "./blobs.ts";
 import { groupProperties } from "./group.ts";
 import { exampleId, exampleKey, Rfc3339, UnixSeconds, personFields } from "./shared.ts";
 
@@ -77,6 +78,7 @@ const File = Type.Object({
   times: Type.Optional(
     Type.String({ description: "The hash of a directory's modification times." }),
   ),
+  git: Type.Optional(GitState),
   isList: Type.Optional(
     Type.Literal(true, { description: "Set if the content is a list of further uploads." }),
   ),
@@ -215,6 +217,16 @@ export const Task = Type.Object(
     usage: maybeUsage("The last attempt's usage, once it has ended. See also `GET /usage`."),
     hasSealedEnvironment: Type.Optional(
       Type.Literal(true, { description: "Set if it was submitted with a `sealedEnvironment`." }),
+    ),
+    commits: Type.Optional(
+      Type.Array(
+        Type.Object({
+          path: Type.String({ description: "That of an upload, or the task's `cwd`." }),
+          commit: GitState.properties.commit,
+          isModified: Type.Boolean({ description: "The files differed from the commit." }),
+        }),
+        { description: "The Git commits that its files came from." },
+      ),
     ),
     secretNames: Type.Optional(
       Type.Array(Type.String(), { description: "The names of the `secrets` that it was given." }),

@@ -1,4 +1,5 @@
 import type { NodeId } from "../ids.ts";
+import type { GitState } from "./git-state.ts";
 
 export type Slice = readonly [start: number, end: number];
 
@@ -23,6 +24,8 @@ export type FileReference = {
   readonly modifiedAt?: number;
   /** The content is the list of modification times for the earlier parts of the tree at `path`. */
   readonly isTimes?: true;
+  /** Where the upload came from. A tree has it on its list of times, or else on one part. */
+  readonly git?: GitState;
   /** The content is a list of further references, which take this one's place. */
   readonly isList?: true;
   /** Only the entries of the tar file between these two byte offsets are fetched and unpacked. */
@@ -51,13 +54,13 @@ export type ListedUpload = Omit<FileReference, "isTimes" | "author"> & { readonl
 
 export function listedUploads(files: readonly FileReference[]): readonly ListedUpload[] {
   if (!files.some(({ isTimes, author }) => isTimes ?? author)) return files;
-  const lists = new Map(
-    files.flatMap(({ isTimes, path, sha256 }) => (isTimes ? [[path, sha256]] : [])),
-  );
-  return files.flatMap(({ author: _author, ...file }) => {
-    if (file.isTimes) return [];
-    const times = file.unpack && lists.get(file.path);
-    return times === undefined ? file : { ...file, times };
+  const lists = new Map(files.flatMap((file) => (file.isTimes ? [[file.path, file]] : [])));
+  const listed = files.filter(({ isTimes }) => !isTimes);
+  return listed.map(({ author: _author, ...file }, at) => {
+    const list = file.unpack && lists.get(file.path);
+    if (list === undefined) return file;
+    const git = listed[at + 1]?.path === file.path ? undefined : list.git;
+    return Object.assign(file, { times: list.sha256 }, git && { git });
   });
 }
 
@@ -65,9 +68,9 @@ export function hasTimes(files: readonly FileReference[]): boolean {
   return files.some(({ isTimes, modifiedAt }) => isTimes ?? modifiedAt !== undefined);
 }
 
-/** For comparisons: files that were only touched are the same files. */
+/** For comparisons: files that were only touched or committed are the same files. */
 export function undated(files: readonly FileReference[]): readonly FileReference[] {
-  return files.flatMap(({ modifiedAt: _time, ...file }) => (file.isTimes ? [] : file));
+  return files.flatMap(({ modifiedAt: _time, git: _git, ...file }) => (file.isTimes ? [] : file));
 }
 
 interface WithFiles {

@@ -21,6 +21,7 @@ import { assertDataFits } from "./data-option.ts";
 import { namesData } from "./data-use.ts";
 import type { Dependency } from "./dependency.ts";
 import { type FileReference, hasTimes, undated, type LocalDirectory } from "./file-reference.ts";
+import type { GitState } from "./git-state.ts";
 import type { Needs } from "./needs.ts";
 import type { PoolRule } from "./pool-rule.ts";
 import type { Membership, Progress, WorkflowSpec } from "./progress.ts";
@@ -126,6 +127,8 @@ export interface TaskSpec extends UserFields, Requirements, Person {
   readonly isFromRun?: true;
   /** With `here`: the caller's directory, which no other copy may replace. */
   readonly directory?: LocalDirectory;
+  /** With `--here`: the state of the caller's directory at submission. */
+  readonly cwdGit?: GitState & { readonly path: string };
   /** Set if a caller with limits, types or `timeout_max` has submitted or changed the task. */
   readonly rights?: Rights;
   /** The `timeout_max` that applied at submission, or an admin's extension of it. */

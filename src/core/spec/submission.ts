@@ -5,6 +5,7 @@ import type { ArrayRequest } from "./array.ts";
 import type { DataUse } from "./data-use.ts";
 import type { DependencyRequest } from "./dependency.ts";
 import { type FileReference, type LocalDirectory } from "./file-reference.ts";
+import type { GitState } from "./git-state.ts";
 import type { RetryPolicy } from "./spec.ts";
 import type { UserFields } from "./user-fields.ts";
 
@@ -39,6 +40,8 @@ export type QueuedSubmission = Submission & {
   readonly person?: Person;
   /** With `here`: the id of the caller's directory. */
   readonly cwdId?: string;
+  /** The state of the checkout that `cwd` is in. */
+  readonly cwdGit?: GitState;
   /** If the cluster cannot decide the key now, the task is created without it. */
   readonly isKeyOptional?: boolean;
   /** Takes the place of `cwdId`. */

@@ -6,6 +6,7 @@ import type { DeliveryState } from "../record/receipt.ts";
 import type { Usage } from "../resources/usage.ts";
 import type { ListedUpload } from "../spec/file-reference.ts";
 import type { UserFieldsView } from "../spec/user-fields.ts";
+import type { CommitView } from "./commits.ts";
 import type { DeletionView } from "./deletions.ts";
 import type { GroupFieldsView } from "./group-view.ts";
 import type { TaskState } from "./state.ts";
@@ -115,6 +116,8 @@ export interface TaskView extends UserFieldsView, GroupFieldsView, Person {
   readonly files: readonly ListedUpload[];
   /** It runs with the environment that `run --here --detach` sent. */
   readonly hasSealedEnvironment?: true;
+  /** The Git commits that its files came from. */
+  readonly commits?: readonly CommitView[];
   /** The names of the secrets that its submitter passed. */
   readonly secretNames?: readonly string[];
   readonly voters: readonly string[];

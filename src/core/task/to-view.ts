@@ -24,6 +24,7 @@ import { maskHidden, maskResult } from "../task-type/hidden-values.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables, recordedVariables } from "../task-type/run-variables.ts";
 import { causeOf } from "./cause-of.ts";
+import { commitsField } from "./commits.ts";
 import { deletionsField } from "./deletions.ts";
 import type { GroupView } from "./group-view.ts";
 import { knownPack } from "./item-states.ts";
@@ -97,13 +98,12 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     node: nodeOf(value, started, context),
     defaultEnv: shown.variables,
     ...runFields(record, started, context),
-
     key: spec.key ?? null,
-
     attempt: value.n,
     attempts: attemptsOf(record, outcome, context, shown),
     ...endFields(outcome),
     files: uploadsOf(spec),
+    ...commitsField(record),
     ...(sealedEnvironmentOf(spec) && { hasSealedEnvironment: true }),
     ...secretNamesField(spec),
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),

@@ -1,3 +1,4 @@
+import { commitsFeature } from "../../core/features.ts";
 import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -8,6 +9,7 @@ import { findUploads, type FindUploadsDeps } from "../files/find-uploads.ts";
 import type { GroupDriver } from "../groups/driver.ts";
 import type { InputsDeps } from "../groups/inputs.ts";
 import { previewOf } from "../groups/preview.ts";
+import { someMemberLacks } from "../membership/feature-gate.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { UploadPruner } from "../retention/unused-uploads.ts";
 import type { Submitter } from "../submission/submit.ts";
@@ -85,6 +87,7 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
       return blob;
     },
     receivedBytes: (sha256) => ports.files.heldBytes(sha256),
+    keepsGit: () => !someMemberLacks(deps, commitsFeature),
     copyUploads(planned) {
       assertReady(deps);
       return copyAhead(planned);

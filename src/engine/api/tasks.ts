@@ -43,6 +43,7 @@ import { rankMembers } from "../items/ranking.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import { holdersAhead, type PoolViewDeps } from "../pools/views.ts";
+import { withGroupCommits } from "../query/group-commits.ts";
 import type { Listing } from "../query/listing.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import {
@@ -185,7 +186,7 @@ function queries(deps: TaskApiDeps): Pick<TaskControl, "list" | "count" | "sizes
 
 async function showWithFile(deps: TaskApiDeps, record: TaskRecord): ReturnType<typeof showOne> {
   await readFilesToShow(deps, [record.decided.spec], "cluster");
-  return showOne(deps, record);
+  return withGroupCommits(deps.replica, record, await showOne(deps, record));
 }
 
 async function list(

@@ -231,6 +231,7 @@ function specFrom(
       ...(executable && { executable }),
       ...(file.private && { private: true }),
       ...(file.modifiedAt !== undefined && { modifiedAt: file.modifiedAt }),
+      ...(file.git && { git: file.git }),
       ...(file.isTimes && { isTimes: true }),
       ...(file.secret !== undefined && { isEnvironment: true, secret: file.secret }),
     })),

@@ -152,6 +152,7 @@ async function checkAll(
     person = {},
     sealed,
     directory,
+    cwdGit,
     submittedFrom,
     isKeyOptional: _isKeyOptional,
     warnings: ofScript = [],
@@ -177,6 +178,7 @@ async function checkAll(
     ...fromRun,
     ...(owner && { owner }),
     ...(directory && { directory }),
+    ...(cwdGit && checked.cwd && { cwdGit: { ...cwdGit, path: checked.cwd } }),
     ...(submittedFrom && { submittedFrom }),
   };
   const linked = sealed ? withSealedEnvironment(plain, sealed) : plain;
@@ -263,6 +265,7 @@ async function copyOf(
     hours: _hours,
     freshIn: _freshIn,
     submittedFrom: _submittedFrom,
+    cwdGit: _cwdGit,
     ...rest
   } = own;
   const after =

@@ -42,6 +42,8 @@ export interface SubmitControl {
   upload(chunks: AsyncIterable<Uint8Array>, expected?: ExpectedBlob): Promise<StoredBlob>;
   /** The offset at which an `expected` upload that broke off can be continued. */
   receivedBytes(sha256: string): number;
+  /** Whether all nodes know the field `git` of uploads. */
+  keepsGit(): boolean;
   /**
    * Starts or continues to copy a planned task's uploads to a second node, also those that are
    * still arriving, and waits briefly for that. @throws UPLOAD_TOO_LARGE if a disk has no room for
@@ -59,4 +61,4 @@ export interface SubmitControl {
   ): Promise<ReadonlyMap<string, number>>;
 }
 
-export type UploadControl = Omit<SubmitControl, "submit" | "previewSubmission">;
+export type UploadControl = Omit<SubmitControl, "submit" | "previewSubmission" | "keepsGit">;

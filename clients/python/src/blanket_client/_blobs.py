@@ -78,16 +78,20 @@ def timeout_for(blobs: Iterable[Blob]) -> float:
     return TIMEOUT_SECONDS + sum({blob.sha256: blob.size for blob in blobs}.values()) / 1e6
 
 
-def send_missing(node: Node, blobs: Iterable[Blob]) -> None:
+def send_missing(node: Node, blobs: Iterable[Blob]) -> bool:
+    """Returns whether uploads may have the field `git`."""
     by_hash = {blob.sha256: blob for blob in blobs}
+    keeps_git = False
     for some in batched(by_hash, HASHES_PER_REQUEST, strict=False):
         answer = ask(node, "POST", "/blob/missing", {"blobs": list(some)})
+        keeps_git = answer.get("keepsGit", False)
         for sha256 in answer["missing"]:
             blob, limit = by_hash[sha256], answer["bytesMax"]
             if blob.size > limit:
                 message = f"an upload has {blob.size} bytes, but upload_bytes_max is {limit}."
                 raise BlanketError(message, "UPLOAD_TOO_LARGE")
             _send(node, blob, answer["received"])
+    return keeps_git
 
 
 def _send(node: Node, blob: Blob, received: dict[str, int]) -> None:

@@ -34,8 +34,8 @@ class Submission:
     # The files of an array's members.
     item_blobs: Sequence[Blob] = ()
 
-    def to_json(self) -> Json:
-        uploads = [upload.to_json() for upload in self.uploads]
+    def to_json(self, keeps_git: bool = True) -> Json:
+        uploads = [upload.to_json(keeps_git) for upload in self.uploads]
         return self.fields | ({"uploads": uploads} if uploads else {})
 
     def blobs(self) -> list[Blob]:
@@ -254,9 +254,11 @@ class Client(Session):
             submissions = [one.keyed(str(uuid.uuid4())) for one in submissions]
         is_keyed = all("key" in one.fields for one in submissions)
         blobs = [blob for submission in submissions for blob in submission.blobs()]
+        keeps_git = False
 
         def upload(node: Node) -> Node:
-            send_missing(node, blobs)
+            nonlocal keeps_git
+            keeps_git = send_missing(node, blobs)
             return node
 
         holder = self._cluster.through(upload) if blobs else None
@@ -267,7 +269,7 @@ class Client(Session):
             if node is not holder:
                 upload(node)
             was_sent = True
-            bodies = [submission.to_json() for submission in submissions]
+            bodies = [submission.to_json(keeps_git) for submission in submissions]
             if len(bodies) == 1:
                 return [{"task": ask(node, "POST", "/task/", bodies[0], timeout_for(blobs))}]
             results: list[Json] = ask(node, "POST", "/task/", bodies, timeout_for(blobs))

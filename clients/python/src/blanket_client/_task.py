@@ -157,12 +157,12 @@ class Task(Identified):
             warn_of_unsent(self.fields, is_file_sent=file is not None)
         uploads = [] if file is None else read_type_file(file)[1]
         blobs = [upload.blob for upload in uploads]
-        body: Json = {"uploads": [upload.to_json() for upload in uploads]} if uploads else {}
-        if copy:
-            body["copy"] = True
 
         def post(node: Node) -> Any:
-            send_missing(node, blobs)
+            keeps_git = send_missing(node, blobs)
+            body: Json = {"copy": True} if copy else {}
+            if uploads:
+                body["uploads"] = [upload.to_json(keeps_git) for upload in uploads]
             return ask(node, "POST", f"/task/{self.id}/retry", body, timeout_for(blobs))
 
         task = Task(self._client, self._cluster.through(post, is_repeatable=False)["task"])

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from ._blobs import blob_of
+from ._commits import git_state_of_all
 from ._errors import BlanketError, Json, log
 from ._ignore import Rule, is_ignored, parse_rules
 from ._selection import private_kind, tracker
@@ -41,7 +42,8 @@ def read_type_file(path: LocalPath) -> tuple[str, list[Upload]]:
     for pair in _includes(file, text):
         included.update(_matches(file, *pair))
     content = text.encode(errors="surrogateescape")
-    own = Upload(FILE_PATH, blob_of(lambda: [content]))
+    git = git_state_of_all([str(file), *included.values()])
+    own = Upload(FILE_PATH, blob_of(lambda: [content]), git=git)
     stem = re.sub(r"^[-.]|[^\w.-]+", "_", file.stem, flags=re.ASCII)[:NAME_LENGTH_MAX]
     return f"./{stem}.toml", [own, *bundle(INCLUDES_DIRECTORY, included)]
 

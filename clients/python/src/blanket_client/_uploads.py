@@ -9,6 +9,7 @@ import stat
 import sys
 import tarfile
 import zlib
+from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -16,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from ._blobs import Blob, blob_of, read_unchanged
+from ._commits import git_states
 from ._declared import Declared, is_declared
 from ._errors import BlanketError, Json, log
 from ._hash_cache import cached
@@ -37,6 +39,8 @@ RESERVED = {"blanket.progress", "blanket.order"} | {
 }
 # They often stay in a directory whose contents are ignored.
 PLACEHOLDERS = (".gitignore", ".gitkeep")
+# Each commit takes room in the spec, which must still fit with a hundred single files.
+UPLOADS_PER_STATE_MAX = 10
 PART_BYTES = 1 << 20
 # A task's limit. Each list of times counts as one.
 UPLOADS_MAX = 100
@@ -91,6 +95,8 @@ class Upload:
     entries: Sequence[Entry] = ()
     # What the rules left out of a tree, and no other upload sends.
     left_out: Sequence[LeftOut] = ()
+    # The commit that it came from.
+    git: Json | None = None
 
     @property
     def is_dated(self) -> bool:
@@ -99,12 +105,14 @@ class Upload:
     def undated(self) -> Upload:
         return replace(self, modified_at=None, times=None)
 
-    def to_json(self) -> Json:
+    def to_json(self, keeps_git: bool = True) -> Json:
         fields: Json = {"path": self.path, "sha256": self.blob.sha256}
         if self.modified_at is not None:
             fields["modifiedAt"] = self.modified_at
         if self.times:
             fields["times"] = self.times.sha256
+        if self.git and keeps_git:
+            fields["git"] = self.git
         return fields | dict.fromkeys(self.flags, True)
 
 
@@ -159,7 +167,23 @@ def uploads_of(
     ]
     check_line_endings(regular, command)
     # The later upload wins, so a single file overrides the same path in a directory.
-    return [one if (one.local, one.path) in named else one.undated() for one in parts + singles]
+    uploads = _with_commits(parts + singles)
+    return [one if (one.local, one.path) in named else one.undated() for one in uploads]
+
+
+def _with_commits(uploads: list[Upload]) -> Iterator[Upload]:
+    """Only the last part of a tree knows its local path, and one part is enough."""
+    sources = [
+        (one.local, [entry.path for entry in one.entries if not stat.S_ISDIR(entry.seen.st_mode)])
+        for one in uploads
+        if one.local
+    ]
+    states = iter(git_states(sources))
+    counts: Counter[str] = Counter()
+    for upload in uploads:
+        git = next(states) if upload.local else None
+        counts[str(git)] += 1
+        yield replace(upload, git=git) if counts[str(git)] <= UPLOADS_PER_STATE_MAX else upload
 
 
 def bundle(directory: str, files: Mapping[str, str]) -> list[Upload]:

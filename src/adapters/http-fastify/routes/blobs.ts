@@ -15,7 +15,7 @@ import { checkLength, storeUpload } from "../upload.ts";
 import { createBodyCheck } from "../validation.ts";
 
 type Deps = RouteDeps<
-  Pick<SubmitControl, "upload" | "receivedBytes" | "findUploads" | "copyUploads">
+  Pick<SubmitControl, "upload" | "receivedBytes" | "findUploads" | "copyUploads" | "keepsGit">
 >;
 
 export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void> {
@@ -26,7 +26,8 @@ export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void
     const missing = [...new Set(blobs)].filter((sha256) => !sizes.has(sha256));
     const begun = missing.map((sha256) => [sha256, control.receivedBytes(sha256)] as const);
     const received = Object.fromEntries(begun.filter(([, bytes]) => bytes > 0));
-    return { missing, bytesMax: deps.uploadBytesMax, received, keepsTimes: true };
+    const keepsGit = deps.control.keepsGit();
+    return { missing, bytesMax: deps.uploadBytesMax, received, keepsTimes: true, keepsGit };
   });
   serve(app, copyBlobs, (request) => {
     const { blobs, type, tags = [], ...fields } = request.body;
@@ -86,6 +87,7 @@ export async function allUploads(
     if (upload.unpack === true) paths.addTree(upload.path);
     else paths.add(upload.path);
   }
+  const commits = new Map(uploads.flatMap(({ path, git }) => (git ? [[path, { git }]] : [])));
   const named = [
     ...uploads.map(({ path, sha256, unpack, executable, modifiedAt, ...upload }): Unsized => ({
       path,
@@ -94,8 +96,15 @@ export async function allUploads(
       ...(executable && { executable }),
       ...(upload.private && { private: true }),
       ...(modifiedAt !== undefined && { modifiedAt }),
+      ...(upload.git && !lists.has(path) && { git: upload.git }),
     })),
-    ...[...lists].map(([path, sha256]): Unsized => ({ path, sha256, isTimes: true })),
+    // A step that uses only some parts of a tree still gets its list.
+    ...Array.from(lists, ([path, sha256]): Unsized => ({
+      path,
+      sha256,
+      isTimes: true,
+      ...commits.get(path),
+    })),
   ];
   const hashes = named.map(({ sha256 }) => sha256);
   const sizes = await control.findUploads(hashes, true);

@@ -5,6 +5,7 @@ import { parseSubmission } from "../../../contract/rest/submission.ts";
 import { previewSubmission, submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
+import { parseGitHeader } from "../../../core/spec/git-state.ts";
 import { type Submission, type QueuedSubmission } from "../../../core/spec/submission.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -84,9 +85,11 @@ function withHeaders(
   submission: Submission,
 ): QueuedSubmission {
   const cwdId = headers["blanket-cwd-id"];
+  const cwdGit = headers["blanket-cwd-git"];
   return {
     ...submission,
     ...(typeof cwdId === "string" && { cwdId }),
+    ...(typeof cwdGit === "string" && { cwdGit: parseGitHeader(cwdGit) }),
     ...(headers["blanket-key-optional"] === "true" && { isKeyOptional: true }),
   };
 }

@@ -148,8 +148,8 @@ export function bodyOf({
   };
   const stored = uploads.flatMap((upload) => {
     if ("content" in upload) return [];
-    const { path, sha256, unpack, executable, modifiedAt, times } = upload;
-    return { path, sha256, unpack, executable, private: upload.private, modifiedAt, times };
+    const { path, sha256, unpack, executable, modifiedAt, times, git } = upload;
+    return { path, sha256, unpack, executable, private: upload.private, modifiedAt, times, git };
   });
   return stored.length === 0 ? body : { ...body, uploads: stored };
 }

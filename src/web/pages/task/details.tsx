@@ -6,6 +6,7 @@ import { shownLabels } from "../../../core/schedule/imported.ts";
 import { chosenKeyOf } from "../../../core/spec/automatic-key.ts";
 import { deletionText } from "../../../core/task/deletions.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { commitLines } from "../../../present/commits.ts";
 import { keptUntilText } from "../../../present/kept.ts";
 import { accountText } from "../../../present/owners.ts";
 import { gpuChoiceText } from "../../../present/resource-input.ts";
@@ -322,6 +323,10 @@ function Options({ task }: Props) {
           ["Wall time", wallTimeText(task, now.value)],
           ["Kill grace", killGraceText(task)],
           ["Checkpoint paths", codeOf(checkpointPathsText(task))],
+          [
+            "Commit",
+            task.commits && commitLines(task).map((line) => <div key={line}>{codeOf(line)}</div>),
+          ],
           ["Data sets", dataLinks(task.data)],
           ["Retries", task.retries],
           ["If lost", task.onLost],

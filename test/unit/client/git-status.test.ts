@@ -1,0 +1,74 @@
+/**
+ * Goal: an upload's commit is marked as modified exactly if the files that are sent differ from it.
+ * Method: real checkouts in temporary directories.
+ */
+import { execFileSync } from "node:child_process";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+import { expect, test } from "vitest";
+
+import { gitStateAround } from "../../../src/client/uploads/git-status.ts";
+import { readSources } from "../../../src/client/uploads/sources.ts";
+import { commitsOf } from "../../../src/client/uploads/upload-commits.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
+
+async function checkout(isCommitted = true) {
+  const top = await tempDirectory();
+  const identity = ["-c", "user.name=a", "-c", "user.email=a@example.com"];
+  const git = (...words: string[]) =>
+    execFileSync("git", [...identity, ...words], { cwd: top, encoding: "utf8" }).trim();
+  function write(path: string, text = path): void {
+    mkdirSync(dirname(join(top, path)), { recursive: true });
+    writeFileSync(join(top, path), text);
+  }
+  git("init", "-q");
+  for (const path of ["a b.py", "src/x.py", "src/y.py", "src2/z.py"]) write(path);
+  write(".gitignore", "cache/\n");
+  git("add", ".");
+  if (isCommitted) git("commit", "-qm", top);
+  return { top, git, write, commit: isCommitted ? git("rev-parse", "HEAD") : "" };
+}
+
+async function statesOf(...paths: string[]) {
+  const given = paths.map((path, at) => ({ path, destination: `to${at}` }));
+  const commits = await commitsOf(await readSources(given, { gitignore: true }));
+  return given.map(({ destination }) => commits.get(destination));
+}
+
+test("only the files that are sent count", async () => {
+  const { top, write, commit } = await checkout();
+  const paths = [".", "src", "src2", "a b.py"].map((path) => join(top, path));
+  const modified = async () => (await statesOf(...paths)).map((state) => !!state?.isModified);
+  write("src/cache/left-out");
+  expect(await statesOf(...paths)).toEqual(paths.map(() => ({ commit })));
+  expect(await gitStateAround(join(top, "src"))).toEqual({ commit });
+  expect(await statesOf(join(top, "src/cache/left-out"))).toEqual([{ commit, isModified: true }]);
+  write("src2/new/untracked");
+  expect(await modified()).toEqual([true, false, true, false]);
+  expect(await gitStateAround(join(top, "src"))).toEqual({ commit, isModified: true });
+  rmSync(join(top, "src2/new"), { recursive: true });
+  rmSync(join(top, "src/y.py"));
+  expect(await modified()).toEqual([true, true, false, false]);
+  write("a b.py", "edited");
+  expect(await modified()).toEqual([true, true, false, true]);
+});
+
+test("each checkout and worktree has its own commit, and other files have none", async () => {
+  const [one, two, empty] = [await checkout(), await checkout(), await checkout(false)];
+  const outside = await tempDirectory();
+  one.git("worktree", "add", "-q", "--detach", join(outside, "tree"));
+  one.git("commit", "-qm", "later", "--allow-empty");
+  writeFileSync(join(outside, "plain"), "");
+  expect(
+    await statesOf(one.top, two.top, join(outside, "tree"), empty.top, join(outside, "plain")),
+  ).toEqual([
+    { commit: one.git("rev-parse", "HEAD") },
+    { commit: two.commit },
+    { commit: one.commit },
+    undefined,
+    undefined,
+  ]);
+  writeFileSync(join(two.top, ".git/index"), "damaged");
+  expect(await statesOf(join(two.top, "a b.py"))).toEqual([undefined]);
+});
