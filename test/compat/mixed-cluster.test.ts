@@ -160,4 +160,13 @@ test("a task or schedule with secrets is refused beside a live node of the relea
   expect((await rabbit.request("POST", "/task/", task)).status).toBe(400);
   // The removal of the task with which the cluster has waited for its voters may be on its way.
   expect(await call(badger, "GET", "/task/?types=bash_task")).toEqual([]);
+
+  // The files of a checkout are accepted, without their commit.
+  const words = ["bash_task", "-e", "DEFAULT_COMMAND=true"];
+  const files = ["-f", import.meta.filename, "-f", `${import.meta.dirname}/surface`];
+  for (const node of [rabbit, badger]) {
+    const sent = await runCliJson(current, ["submit", ...words, ...files, "--url", node.url]);
+    expect(sent).toMatchObject({ files: expect.any(Array) });
+    expect(JSON.stringify(sent)).not.toContain('"commit"');
+  }
 });

@@ -32,7 +32,8 @@ function commitsOfUploads(spec: TaskSpec): readonly CommitView[] {
   if (!spec.files.some(({ git }) => git)) return [];
   const states = new Map(spec.files.flatMap(({ path, git }) => (git ? [[path, git]] : [])));
   const sent = spec.files.filter((file) => isSentByUser(spec, file));
-  return Array.from(states, ([path, { commit, isModified = false }]) => {
+  const byPath = [...states].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return byPath.map(([path, { commit, isModified = false }]) => {
     // An upload inside a directory replaces or adds files.
     const isMixed = sent.some((inner) => {
       if (pathBelow(path, inner.path) === undefined) return false;
