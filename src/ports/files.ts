@@ -169,6 +169,11 @@ export interface Files extends BlobFiles {
   openInTree(sha256: string, path: string): Promise<TreeFile | undefined>;
   /** The entries of a local tree part, in its order. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   listTree(sha256: string): Promise<readonly TreeEntry[]>;
+  /**
+   * Streams a tar.gz of what local uploads would put into a task's directory. They have no lists
+   * and no slices. @throws UPLOAD_INVALID, STORE_UNAVAILABLE during iteration
+   */
+  packUploads(uploads: readonly FileReference[]): AsyncIterable<Uint8Array>;
   /** Whether a local tar file has a backup in it. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   holdsBackup(sha256: string): Promise<boolean>;
   /** Like `listTree`, with what each entry contains. */

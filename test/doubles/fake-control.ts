@@ -15,6 +15,7 @@ import { createFakeCarry } from "./fake-export-import.ts";
 import { fakeNode, fakePeer, fakePosition, fakeStats, fakeStatus, fakeType } from "./fake-facts.ts";
 import { fakeNodes } from "./fake-nodes.ts";
 import { fakeOutput } from "./fake-output.ts";
+import { fakeUploads } from "./fake-uploads.ts";
 
 /** A node in memory behind the port that REST talks to: its tasks never run by themselves. */
 export function createFakeControl(): FakeControl {
@@ -250,15 +251,7 @@ export function createFakeControl(): FakeControl {
       fake.edits.push(edit);
       return task;
     },
-    async taskFile(idOrPrefix, path) {
-      const file = found(idOrPrefix).files.find((one) => one.path === path);
-      const bytes = fake.blobs.get(file?.sha256 ?? "");
-      if (bytes === undefined) throw new BlanketError("FILE_UNKNOWN", `there is no file ${path}.`);
-      const read = async function* (start = 0) {
-        yield bytes.subarray(start);
-      };
-      return { kind: "file", sizeBytes: bytes.length, modifiedAt: 0, read };
-    },
+    ...fakeUploads(found, (sha256) => fake.blobs.get(sha256)),
     pause: async (idOrPrefix) => open(idOrPrefix, { state: "PAUSED" }),
     resume: async (idOrPrefix) => open(idOrPrefix, { state: "WAITING" }),
     async retry(idOrPrefix, _submittedBy, isForced = false, _revisions, options = {}) {

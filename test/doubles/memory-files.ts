@@ -2,9 +2,6 @@ import { createHash } from "node:crypto";
 import { matchesGlob, posix } from "node:path";
 import { gzipSync } from "node:zlib";
 
-import { listTree } from "../../src/adapters/files-disk/inputs/trees.ts";
-import { openInTar } from "../../src/adapters/files-disk/open-in-tar.ts";
-import { holdsBackup } from "../../src/archive/find-backup.ts";
 import { tarOf } from "../../src/archive/pack.ts";
 import { blockBytes, padding } from "../../src/archive/tar-header.ts";
 import { BlanketError } from "../../src/core/errors.ts";
@@ -35,6 +32,7 @@ import {
   zipped,
 } from "./memory-directory.ts";
 import { received, unpacked } from "./memory-streams.ts";
+import { tarReaders } from "./tar-readers.ts";
 
 /** Files in memory, with doors for what tasks do to theirs. */
 export interface MemoryFiles extends Files {
@@ -207,10 +205,7 @@ export function createMemoryFiles(
       const node = blob && nodeAt(await untarred(blob.bytes, blob.modifiedAt), path);
       return node?.kind === "file" ? node : undefined;
     },
-    hashTree: (sha256) => listTree(files.readBlob(sha256), true),
-    listTree: (sha256) => listTree(files.readBlob(sha256)),
-    holdsBackup: (sha256) => holdsBackup(files.readBlob(sha256)),
-    openInTar,
+    ...tarReaders(() => files),
     async *compress(bytes) {
       yield gzipSync(joined(await Array.fromAsync(bytes)));
     },

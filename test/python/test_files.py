@@ -144,3 +144,29 @@ def test_a_script_with_crlf_is_refused_if_a_shell_would_read_it(client):
         with pytest.raises(BlanketError, match="CRLF"):
             client.run("bash go.sh", files=files)
     client.run("wc -c go.sh", files=["go.sh"])
+
+
+def test_a_task_has_its_commit_and_the_inputs_that_were_sent(client):
+    def git(*words):
+        identity = ["-c", "user.name=a", "-c", "user.email=a@example.com"]
+        return subprocess.check_output(["git", *identity, *words], cwd="work", text=True).strip()
+
+    Path("work/src").mkdir(parents=True, mode=0o700)
+    Path("work/src/data").write_text("sent")
+    os.utime("work/src/data", (1e9, 1e9))
+    git("init", "-q")
+    git("add", ".")
+    git("commit", "-qm", "first")
+    Path("work/new.sh").write_text("echo changed > src/data")
+    task = client.run("sh new.sh", files=["work/src", "work/new.sh"]).wait()
+    commit = git("rev-parse", "HEAD")
+    assert task.fields["commits"] == [
+        {"path": "new.sh", "commit": commit, "isModified": True},
+        {"path": "src", "commit": commit, "isModified": False},
+    ]
+    saved = task.download_inputs("sent")
+    assert (saved / "src/data").read_text() == "sent"
+    assert (saved / "src/data").stat().st_mtime == 1e9
+    assert (saved / "src").stat().st_mode & 0o777 == 0o700
+    with pytest.raises(ValueError, match="not empty"):
+        task.download_inputs("sent")

@@ -178,7 +178,13 @@ function treeAccess(
   blobs: Blobs,
 ): Pick<
   Files,
-  "openInTree" | "listTree" | "holdsBackup" | "hashTree" | "hashIncludes" | "storeIncludes"
+  | "openInTree"
+  | "listTree"
+  | "packUploads"
+  | "holdsBackup"
+  | "hashTree"
+  | "hashIncludes"
+  | "storeIncludes"
 > {
   const hashed = new Map<string, Awaited<ReturnType<Files["hashTree"]>>>();
   return {
@@ -192,6 +198,9 @@ function treeAccess(
     openInTree: async (sha256, path) =>
       (await trees()).openInTree(() => blobs.readBlob(sha256), path),
     listTree: async (sha256) => (await trees()).listTree(blobs.readBlob(sha256)),
+    async *packUploads(uploads) {
+      yield* (await import("./inputs/pack-uploads.ts")).packUploads(uploads, blobs);
+    },
     holdsBackup: async (sha256) =>
       (await import("../../archive/find-backup.ts")).holdsBackup(blobs.readBlob(sha256)),
     hashIncludes: async (from, patterns) =>

@@ -20,6 +20,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { shortId } from "../present/short-id.ts";
+import { getInputs, resultFlags } from "../results/get-inputs.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
 import { endWithoutReaders, print, say } from "../terminal/terminal.ts";
 
@@ -46,6 +47,10 @@ const getFlags = {
     kind: "switch",
     summary: "Save only the declared outputs, without logs, uploads or inputs.",
   },
+  inputs: {
+    kind: "switch",
+    summary: "Save the uploads as they were sent, even if the task has changed them since.",
+  },
   changed: {
     kind: "switch",
     summary: "Save only the files that the task created or changed, without its other inputs.",
@@ -69,6 +74,7 @@ export class Get extends Command {
     "blanket get 0e4f",
     "blanket get last results/frogs",
     "blanket get last out --changed",
+    "blanket get last sent --inputs",
     "blanket get 0e4f frogs.tar.gz",
     "blanket get 0e4f - | tar tz",
     "blanket get last --file out/report.csv -o -",
@@ -96,6 +102,7 @@ export class Get extends Command {
     const { id } = task;
     const place = args.dir ?? defaultDirectory(id);
     refusePrivate(task);
+    if (flags.inputs) return getInputs(client, task, place, flags);
     if (task.group) return getGroup(client, task, place, { ...flags, step });
     if (file !== undefined) {
       const path = await getFile(client, id, { file, output, attempt });
@@ -113,6 +120,7 @@ function defaultDirectory(id: string): string {
 
 function checkDestination(dir: string | undefined, flags: GivenFlags<typeof getFlags>): void {
   const { file } = flags;
+  if (flags.inputs) refuseFlags(flags, resultFlags, "cannot be used with --inputs");
   if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
   else if (dir !== undefined) throw invalidFlag("DIR", dir, "with --file, use -o");
   if (file !== undefined) refuseFlags(flags, ["changed", "exclude"], "cannot be used with --file");

@@ -7,6 +7,7 @@ import { type Answer, endpoint } from "../api/endpoint.ts";
 import type { Http } from "../http.ts";
 import { statedLosses } from "../log.ts";
 import { checkExclude } from "./exclude.ts";
+import { type InputRequests, inputRequests } from "./inputs.ts";
 import { findInLog, type SearchOptions } from "./search-log.ts";
 
 /** All files of a task as a tar.gz. */
@@ -34,7 +35,7 @@ export interface FetchedDirectory {
 export type ArchiveOptions = ArchiveQuery & { readonly item?: number | undefined };
 
 /** `item` is the index of an item, if the task is a pack. */
-export interface ResultRequests {
+export interface ResultRequests extends InputRequests {
   archive(id: string, attempt?: number, part?: ArchiveOptions): Promise<FetchedArchive>;
   /**
    * Streams one file from a task's directory, or with `outputs` from its stored outputs. Returns
@@ -68,6 +69,7 @@ function timeoutFrom(offset: number) {
 
 export function resultRequests(http: Http): ResultRequests {
   return {
+    ...inputRequests(http),
     async resultFile(id, path, attempt, outputs, item) {
       const request = resultEndpoint(id, path, attempt, outputs, item);
       const answer = await http.open(request);

@@ -203,6 +203,17 @@ export const readTaskFile = {
   errors: ["FILE_UNKNOWN", "FILES_GONE", "RANGE_OUTSIDE", "NODE_AWAY", "PEER_UNREACHABLE"],
 } as const satisfies Route;
 
+export const readTaskInputs = {
+  method: "GET",
+  path: "/task/:id/inputs.tar.gz",
+  scope: "read",
+  isForRestricted: true,
+  summary: "Download all uploads of a task as they were sent.",
+  params: IdParams,
+  answers: { 200: plainBody("application/gzip", "The tarball.") },
+  errors: ["FILE_UNKNOWN", "FILES_GONE", "NODE_AWAY", "PEER_UNREACHABLE"],
+} as const satisfies Route;
+
 export const putTaskFile = {
   ...edits,
   method: "PUT",

@@ -1,6 +1,7 @@
 import { withEditor } from "../../core/access/caller.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { stillCounts } from "../../core/group/rounds.ts";
+import type { RetryOptions } from "../../core/group/view.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isAlwaysRun } from "../../core/schedule/always.ts";
@@ -21,6 +22,7 @@ import { writesDirectory, type Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import { openUpload } from "../files/open-upload.ts";
+import { packInputs } from "../files/pack-inputs.ts";
 import { readFilesToShow } from "../files/submitted-files.ts";
 import { type AnswerDeps, answerStep } from "../groups/answer.ts";
 import type { Cascade } from "../groups/cascade.ts";
@@ -148,6 +150,10 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       }),
     taskFile: async (idOrPrefix, path) =>
       openUpload(deps, await deps.lookup.record(idOrPrefix), path),
+    async taskInputs(idOrPrefix) {
+      const record = await deps.lookup.record(idOrPrefix);
+      return { id: record.id, bytes: await packInputs(deps, record) };
+    },
     pause: async (idOrPrefix, revisions) =>
       change(idOrPrefix, (id) => editor.setPaused(id, true, revisions)),
     resume: async (idOrPrefix, revisions) =>
@@ -273,7 +279,7 @@ async function retry(
   ...[idOrPrefix, submittedBy, isForced, revisions, options = {}]: Parameters<TaskControl["retry"]>
 ): ReturnType<TaskControl["retry"]> {
   const { presenter, taskActions, submitter } = deps;
-  const { edit: given = {}, from = [], inherits, isFresh, isCopy } = options;
+  const { edit: given = {}, from = [], isFresh, isCopy } = options;
   assertReady(deps);
   const found = await deps.lookup.record(idOrPrefix);
   const { spec, value } = found.decided;
@@ -293,15 +299,7 @@ async function retry(
     );
     return { ...presenter.show(record), steps };
   }
-  assertClusterSupports(deps, spec);
-  const copied = withEditor(await submitter.copyOf(found, submittedBy), options.editor);
-  const kept = withStayOfRetry(copied, await isUnattendedTask(deps.replica, options.task));
-  const plain = { ...kept, ...(inherits && { inherits }) };
-  const revised = underRights(await revisedSpec(deps, found, plain, edit), options.rights);
-  assertNotInteractive(deps, found, revised);
-  assertSpecSize(revised);
-  if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);
-  const limited = retriedUnderTimeoutMax(deps, revised, edit, options.rights);
+  const limited = await revisedCopy(deps, found, submittedBy, { ...options, edit });
   if (isCopy && isGroup(spec)) {
     const record = options.isDryRun ? found : await copyGroup(deps, found, limited);
     return { ...presenter.show(record), steps: [] };
@@ -314,6 +312,25 @@ async function retry(
     isFinished ? resubmit(found) : taskActions.replace(found.id, resubmit, revisions),
   );
   return { ...presenter.show(record), steps };
+}
+
+/** The spec of the new task, with the caller's changes and rights. */
+async function revisedCopy(
+  deps: TaskApiDeps,
+  found: TaskRecord,
+  submittedBy: string,
+  { edit = {}, inherits, ...options }: RetryOptions,
+): Promise<TaskSpec> {
+  const { spec } = found.decided;
+  assertClusterSupports(deps, spec);
+  const copied = withEditor(await deps.submitter.copyOf(found, submittedBy), options.editor);
+  const kept = withStayOfRetry(copied, await isUnattendedTask(deps.replica, options.task));
+  const plain = { ...kept, ...(inherits && { inherits }) };
+  const revised = underRights(await revisedSpec(deps, found, plain, edit), options.rights);
+  assertNotInteractive(deps, found, revised);
+  assertSpecSize(revised);
+  if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);
+  return retriedUnderTimeoutMax(deps, revised, edit, options.rights);
 }
 
 /** A copy would run beside the schedule's own next run. */

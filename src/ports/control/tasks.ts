@@ -91,6 +91,10 @@ export interface TaskControl {
   ): Promise<TaskView>;
   /** A file that was uploaded with the task. @throws TASK_UNKNOWN, FILE_UNKNOWN, NODE_AWAY */
   taskFile(idOrPrefix: string, path: string): Promise<Extract<ResultNode, { kind: "file" }>>;
+  /** A tar.gz of all of its uploads. @throws FILES_GONE, FILE_UNKNOWN, NODE_AWAY */
+  taskInputs(
+    idOrPrefix: string,
+  ): Promise<{ readonly id: TaskId; readonly bytes: AsyncIterable<Uint8Array> }>;
   /** @throws TRANSITION_ILLEGAL unless the task is open and not paused */
   pause(idOrPrefix: string, revisions?: Revisions): Promise<TaskView>;
   /** @throws TRANSITION_ILLEGAL unless the task is paused */

@@ -77,6 +77,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/WAITING/files/in", "FILE_UNKNOWN"],
     boundary: ["/task/WAITING/files/..%2fdata.csv", "FILE_UNKNOWN"],
   },
+  "GET /task/{id}/inputs.tar.gz": {
+    right: ["/task/WAITING/inputs.tar.gz", 200],
+    wrong: [`/task/${whole}/inputs.tar.gz`, "TASK_UNKNOWN"],
+    boundary: ["/task/SUCCESS/inputs.tar.gz", 200],
+  },
   "PUT /task/{id}/files/{path}": {
     right: ["/task/WAITING/files/new.csv", 200, "frogs,5\n"],
     wrong: ["/task/RUNNING/files/new.csv", "TRANSITION_ILLEGAL", "frogs,5\n"],

@@ -98,6 +98,7 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /results/:id": secret,
   "GET /results/:id/*": secret,
   "GET /task/:id/files/*": secret,
+  "GET /task/:id/inputs.tar.gz": owner,
   "GET /task/:id/uploads/:sha256": secret,
   "GET /task/:id/log": secret,
   "GET /task/:id/log/raw": secret,

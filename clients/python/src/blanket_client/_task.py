@@ -18,7 +18,8 @@ from ._connection import Node
 from ._download import download_tarball, report
 from ._errors import BlanketError, Json, TaskFailed, log
 from ._exclude import read_patterns, warn_of_environments
-from ._http import CHUNK_BYTES, ask, is_outage, patience, request
+from ._http import CHUNK_BYTES, TIMEOUT_SECONDS, ask, is_outage, patience, request
+from ._inputs import unpack_inputs
 from ._items_table import save_items_table
 from ._logs import Cursor, read_log, refuse_losses, text_of
 from ._merge import Download, make_directory
@@ -233,6 +234,23 @@ class Task(Identified):
             log.warning(message, download.returned, root)
         warn_of_environments(download.environments)
         report(omissions, download.conflicts)
+        return root
+
+    def download_inputs(self, directory: LocalPath) -> Path:
+        """Saves the uploads as they were sent, in a new or empty directory."""
+        root = Path(directory)
+        root.mkdir(parents=True, exist_ok=True)
+        if any(root.iterdir()):
+            raise ValueError(f"{root} is not empty; choose a new or empty directory")
+        path = f"/task/{self.id}/inputs.tar.gz"
+        # The node is silent while it fetches the files from its peers, at 1 MB/s or more.
+        timeout = TIMEOUT_SECONDS + sum(file["sizeBytes"] for file in self.fields["files"]) / 1e6
+
+        def save(node: Node) -> None:
+            with request(node, "GET", path, timeout=timeout) as response:
+                unpack_inputs(response, root)
+
+        self._cluster.through(save)
         return root
 
     def _sent_hash(self, path: str) -> str | None:

@@ -48,7 +48,7 @@ interface Placing {
 }
 
 /** Visits the uploads from last to first, because the last one that provides a file wins. */
-async function* winningEntries(
+export async function* winningEntries(
   directory: string,
   { uploads, placed, providers, closedBits }: Placing,
   blobs: Source,
@@ -190,7 +190,7 @@ export async function openInTree(
 }
 
 /** Fills the holes of a sparse file with zeros. */
-async function* contentOf({ pieces, sizeBytes }: TarFile): AsyncGenerator<Uint8Array> {
+export async function* contentOf({ pieces, sizeBytes }: TarFile): AsyncGenerator<Uint8Array> {
   let position = 0;
   for await (const { offset, bytes } of pieces) {
     yield* zeros(offset - position);

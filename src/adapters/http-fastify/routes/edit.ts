@@ -6,6 +6,7 @@ import {
   editTask,
   putTaskFile,
   readTaskFile,
+  readTaskInputs,
   removeTaskFile,
   RetryFields,
   retryWithChanges,
@@ -19,7 +20,7 @@ import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
-import { sendFile } from "../file-answer.ts";
+import { sendArchive, sendFile } from "../file-answer.ts";
 import { revisionsOf } from "../incoming/preconditions.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
@@ -69,6 +70,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
     const path = params["*"];
     return sendFile(reply, { node: await control.taskFile(params.id, path), path });
   });
+  serveInputs(app, deps);
   serve(app, removeTaskFile, (request, reply) =>
     edit(request, reply, request.params.id, { removedFiles: [request.params["*"]] }),
   );
@@ -87,6 +89,13 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
 async function readBody(request: FastifyRequest, deps: Deps) {
   if (request.isMultipart()) return readUpload(request, deps);
   return { data: readJsonBody(request, example), files: [] };
+}
+
+function serveInputs(app: FastifyInstance, { control, holds }: Deps): void {
+  serve(app, readTaskInputs, async ({ params }, reply) => {
+    const { id, bytes } = await control.taskInputs(params.id);
+    return sendArchive(reply, holds.hold(reply, "finite"), { name: `${id}-inputs.tar.gz`, bytes });
+  });
 }
 
 const checkRetry = createBodyCheck(RetryFields);
