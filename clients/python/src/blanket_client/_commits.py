@@ -90,7 +90,7 @@ def _read_status(top: Path, paths: list[str]) -> Status | None:
             check=True,
             timeout=STATUS_SECONDS_MAX,
         ).stdout
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return None
     commit, listed, deleted = None, set(), []
     for line in _composed(os.fsdecode(output)).split("\0"):
