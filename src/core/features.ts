@@ -85,6 +85,9 @@ export const sealedFeature = "sealed-environment";
 /** Workflows and schedules with a sealed environment. */
 export const sealedRunsFeature = "sealed-runs";
 
+/** A port with `:shared`, and the stream verb `forward-shared`. */
+export const sharedPortsFeature = "shared-ports";
+
 /** The request for the disk space of tasks. */
 export const sizesFeature = "sizes";
 
@@ -207,6 +210,7 @@ export const supportedFeatures: readonly string[] = [
   jobScriptsFeature,
   logPlacesFeature,
   commitsFeature,
+  sharedPortsFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

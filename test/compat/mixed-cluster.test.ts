@@ -143,7 +143,7 @@ test("a node of the release gives no timeout to a task of this version", async (
   }
 });
 
-test("a task or schedule with secrets is refused beside a live node of the release", async () => {
+test("a task or schedule with secrets or a shared port is refused beside a live node of the release", async () => {
   const nodes = await startTestCluster([
     { name: "rabbit", program: [release.launcher] },
     { name: "otter", program: [current.launcher] },
@@ -158,6 +158,13 @@ test("a task or schedule with secrets is refused beside a live node of the relea
   ])
     expect(await response.json()).toMatchObject({ code: "FEATURE_UNSUPPORTED" });
   expect((await rabbit.request("POST", "/task/", task)).status).toBe(400);
+  const server = script("true", { ports: ["web:shared"] });
+  for (const response of [
+    await badger.request("POST", "/task/", server),
+    await badger.request("PUT", "/schedule/api", { when: "@always", task: server }),
+  ])
+    expect(await response.json()).toMatchObject({ code: "FEATURE_UNSUPPORTED" });
+  expect((await rabbit.request("POST", "/task/", server)).status).toBe(400);
   // The removal of the task with which the cluster has waited for its voters may be on its way.
   expect(await call(badger, "GET", "/task/?types=bash_task")).toEqual([]);
 

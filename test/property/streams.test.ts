@@ -110,13 +110,13 @@ test("a length beyond the limit is refused before its bytes arrive", () => {
 
 const portNumber = fc.integer({ min: 20_000, max: 20_020 });
 const port = fc
-  .tuple(fc.stringMatching(/^[abA][-_a]?$/), fc.option(portNumber))
-  .map(([name, fixed]) => (fixed === null ? name : `${name}=${fixed}`));
+  .tuple(fc.stringMatching(/^[abA][-_a]?$/), fc.option(portNumber), fc.constantFrom("", ":shared"))
+  .map(([name, fixed, shared]) => (fixed === null ? name : `${name}=${fixed}`) + shared);
 
 test("ports are accepted exactly if their variables and numbers differ", async () => {
   await fc.assert(
     fc.property(fc.array(port, { maxLength: 5 }), (ports) => {
-      const named = Object.fromEntries(ports.map((each) => [each.replace(/=.*/, ""), 1]));
+      const named = Object.fromEntries(ports.map((each) => [each.replace(/[=:].*/, ""), 1]));
       const fixed = fixedPorts(ports);
       const areDistinct =
         Object.keys(portVariables(named)).length === ports.length &&
@@ -126,6 +126,7 @@ test("ports are accepted exactly if their variables and numbers differ", async (
     runs,
   );
   const invalid = ["", "80", "a=", "a=0", "a=080", "a=65536", "a=1=2", "a\n", "é", "a".repeat(33)];
+  invalid.push(":shared", "a:", "a:open", "a:shared=1", "a:shared:shared");
   expect(invalid.filter((each) => portsProblem([each]) === undefined)).toEqual([]);
   const most = Array.from({ length: limits.portsMax }, (_, at) => `p${at}=${65_535 - at}`);
   expect(portsProblem(most)).toBeUndefined();
@@ -140,7 +141,9 @@ test("a chosen port is in the range, and nobody else has it", async () => {
     fc.property(valid, taken, taken, start, (ports, used, listening, random01) => {
       const chosen = choosePorts(ports, { used: portResources(used), listening }, random01);
       expect(new Set(Object.values(chosen)).size).toBe(ports.length);
-      for (const [name = "", fixed] of ports.map((each) => each.split("="))) {
+      for (const [name = "", fixed] of ports.map((each) =>
+        each.replace(":shared", "").split("="),
+      )) {
         expect(String(chosen[name])).toMatch(fixed ?? /^2\d{4}$/);
         if (fixed === undefined) expect([...used, ...listening]).not.toContain(chosen[name]);
       }

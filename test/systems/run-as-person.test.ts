@@ -148,6 +148,23 @@ it("enters, forwards to and signals a task as its person, also after a restart",
   await taskWith(id, { state: "ERROR" });
 });
 
+it("lets a colleague reach the shared port of a private schedule, and learn no more", async () => {
+  const serve = "echo canary >page; exec python3 -m http.server --bind 127.0.0.1 $PORT_WEB";
+  const ports = "--expose web=9003:shared --expose hidden";
+  await ada(`blanket schedule add api @always ${ports} -- '${serve}'`);
+  const page = await bob(`blanket forward api 19003 >forward.log 2>&1 &
+    curl -s --retry 6 --retry-connrefused 127.0.0.1:19003/page; kill $!`);
+  expect(page).toBe("canary");
+  const seen = await bob("blanket show api --json; blanket schedule show api --json");
+  expect(seen).toContain("web:shared");
+  expect(seen).not.toMatch(/canary|hidden|[=:]9003\b/);
+  for (const command of ["forward api 9003 0", "forward api hidden", "logs api"])
+    expect(await bob(`blanket ${command} 2>&1 || true`)).toMatch(/share|private/);
+  await ada("blanket schedule edit api --expose web=9003 --expose hidden");
+  expect(await bob("blanket forward api 2>&1 || true")).toContain("private");
+  await ada("blanket schedule rm api; blanket cancel all --schedule api -y");
+});
+
 it("follows no link of a result through a colleague's home", async () => {
   const links =
     'mkdir d; echo 1 >d/f; ln -s d/../d/f a; ln -s "$PWD/a" b; ln -s "/home/ada/.ssh/../../..$PWD/a" c';

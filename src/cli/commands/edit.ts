@@ -66,7 +66,7 @@ export const editFlags = {
 export class Edit extends Command {
   static override summary = "Change a waiting task, or the timeout of a running one.";
   static override description = [
-    "You can edit a task until a worker claims it, and again between attempts. While it runs, you can change only its name, labels, timeout and --checkpoint; for any other change, the command reports the claim and exits with code 5. A timeout counts from the start, and one that has already passed is refused.",
+    "You can edit a task until a worker claims it, and again between attempts. While it runs, you can change only its name, labels, timeout, --checkpoint, and which ports of --expose are shared; for any other change, the command reports the claim and exits with code 5. A timeout counts from the start, and one that has already passed is refused.",
     "An edit is atomic: either all changes apply or none do. To clear --name, --cwd, --pool, --driver, --image, --kill-grace, --checkpoint, --data, --oom-policy, --gpu-memory, --gpu-model, a driver option or a resource such as --memory, pass an empty value. Without flags, the task opens in $VISUAL, $EDITOR or vi. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
   ].join("\n\n");
   static override examples = [

@@ -2,6 +2,7 @@
 
 import type { Client } from "../../client/client.ts";
 import { BlanketError, type ErrorCode, errorKinds } from "../../core/errors.ts";
+import { portNameOf } from "../../core/resources/ports.ts";
 import type { ExitFrame } from "../../core/stream/frames.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { readWholeNumber } from "../flags/read-flag.ts";
@@ -17,11 +18,12 @@ export interface PortChoice {
 
 /** Reads the arguments after the task. @throws COMMAND_INVALID */
 export function choosePort(
-  { id, ports }: Pick<TaskView, "id" | "ports">,
+  task: Pick<TaskView, "id" | "ports" | "private">,
   first: string | undefined,
   second: string | undefined,
 ): PortChoice {
-  const names = ports.map((port) => port.split("=")[0] ?? "");
+  const { id, ports } = task;
+  const names = ports.map(portNameOf);
   const only = names.length === 1 ? names[0] : undefined;
   // The name of a port starts with a letter.
   const isNumber = /^\d/.test(first ?? "");
@@ -31,6 +33,10 @@ export function choosePort(
   const port = first ?? only ?? "";
   if (isNumber) return { port: String(readWholeNumber("PORT", port, 1, 65_535)), ...rest };
   if (names.includes(port)) return { port, ...rest };
+  if (task.private) {
+    const message = `give the name of a port that ${shortId(id)} shares: ${names.join(", ")}.`;
+    throw new BlanketError("COMMAND_INVALID", message);
+  }
   const message =
     names.length === 0
       ? `${shortId(id)} has no named ports; give the number of the port on which it listens, as in \`blanket forward ${shortId(id)} 8787\`.`

@@ -127,9 +127,9 @@ export const userFieldFlags = {
   },
   expose: {
     kind: "texts",
-    value: "NAME[=PORT]",
+    value: "NAME[=PORT][:shared]",
     summary:
-      "Give the task a free port, or this one, in $PORT_NAME; repeatable. Pass '' for none. See `blanket forward`.",
+      "Give the task a free port, or this one, in $PORT_NAME; repeatable. With :shared, colleagues can reach it. Pass '' for none. See `blanket forward`.",
   },
   output: {
     kind: "texts",

@@ -17,6 +17,7 @@ import { escapedLine } from "../../present/escape.ts";
 import { harmless } from "../../present/harmless.ts";
 import { keptUntilText } from "../../present/kept.ts";
 import { accountText, byText, privateText } from "../../present/owners.ts";
+import { portTexts } from "../../present/ports.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
 import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
 import { includedPath } from "../../present/submitted-file.ts";
@@ -226,12 +227,11 @@ function placeRows({ node, workerId, pid }: TaskView): readonly Row[] {
 }
 
 function streamRows({ oomPolicy, tty, here, ports, addresses }: TaskView): readonly Row[] {
-  const known = Object.entries(addresses).map((pair) => pair.join(" at "));
   return [
     ...(oomPolicy ? [["OOM policy", oomPolicy] as const] : []),
     ...(tty ? [["terminal", "yes"] as const] : []),
     ...(here ? [["variables", "also those of its client, which are not stored"] as const] : []),
-    ...(known.length > 0 ? known : ports).map((port): Row => ["port", harmless(port)]),
+    ...portTexts(ports, addresses).map((port): Row => ["port", harmless(port)]),
   ];
 }
 

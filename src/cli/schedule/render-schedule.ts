@@ -6,6 +6,7 @@ import { isAlways } from "../../core/spec/schedule-definition.ts";
 import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { byText, privateText } from "../../present/owners.ts";
+import { portTexts } from "../../present/ports.ts";
 import { gpuChoiceText } from "../../present/resource-input.ts";
 import { adviceFor, keptText } from "../../present/schedule.ts";
 import { checkpointPathsText, killGraceText } from "../../present/stop-options.ts";
@@ -83,6 +84,7 @@ function taskRows(task: TemplateView): readonly Row[] {
     killGrace,
     checkpointPaths,
     data,
+    ports,
     driverOptions = {},
     cron,
     cronInput,
@@ -102,6 +104,7 @@ function taskRows(task: TemplateView): readonly Row[] {
     ["needs", tags.join(", ")],
     ["resources", resources && resourcesText(fromResourcesView(resources))],
     ["GPU choice", gpuChoiceText({ gpuMemory, gpuModel })],
+    ["ports", portTexts(ports).join(", ")],
     ["task name", name],
     ["labels", pairs(shownLabels(labels)).join(", ")],
     ["runs in", cwd ?? (cron && "the home directory")],

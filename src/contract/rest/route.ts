@@ -45,6 +45,11 @@ export interface Route {
    */
   readonly isForOthers?: true;
   /**
+   * A caller who may not change the task in the path is admitted with `request.refusal`. The
+   * handler must keep them to what the task shares.
+   */
+  readonly isForGuests?: true;
+  /**
    * `--insecure` does not open it to other machines, because it exposes secrets or grants access,
    * and that effect would outlast the flag.
    */

@@ -19,7 +19,8 @@ function portList(description: string, example: readonly string[]) {
   return Type.Unsafe<readonly string[]>(list);
 }
 
-const ports = "Ports that the task listens on: a name for any free one, or `NAME=NUMBER`.";
+const ports =
+  "Ports that the task listens on: a name for any free one, or `NAME=NUMBER`. With `:shared` at its end, others may forward to it.";
 
 /** The options of a task that let clients reach it. See `restFields`. */
 export const streamFields = {

@@ -38,6 +38,7 @@ export const execInTask = {
 export const forwardToTask = {
   ...webSocket,
   path: "/task/:id/forward",
+  isForGuests: true,
   summary: "Open a WebSocket that carries one TCP connection to a port of a running task.",
 } as const satisfies Route;
 

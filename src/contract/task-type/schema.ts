@@ -174,7 +174,8 @@ export const taskTypeSchema = Type.Object(
     ),
     ports: Type.Optional(
       Type.Array(Type.String(), {
-        description: "Ports that the command listens on: a name for any free one, or NAME=NUMBER.",
+        description:
+          "Ports that the command listens on: a name for any free one, or NAME=NUMBER. With :shared at its end, colleagues can reach it.",
       }),
     ),
     cwd: Type.Optional(

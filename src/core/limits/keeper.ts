@@ -10,6 +10,10 @@ export const keeperLimits = {
   attachWithinMs: 60_000,
   /** An idle stream carries a ping this often. A client that can resume waits for four. */
   streamPingMs: 5_000,
+  /** How soon a connection ends once its port is no longer shared, as for a revoked token. */
+  sharedPortCheckMs: 1_000,
+  /** How long `forward` holds a connection for a schedule. Loading a model can take this long. */
+  forwardWaitMsMax: 120_000,
   /**
    * How long a client keeps a silent stream that it cannot resume. After an outage of five minutes,
    * TCP may take two more to retransmit. The node's kernel gives up after about fifteen.

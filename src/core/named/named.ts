@@ -3,11 +3,13 @@ import {
   accountsFeature,
   submittedFilesFeature,
   sealedRunsFeature,
+  sharedPortsFeature,
   taskSecretsFeature,
 } from "../features.ts";
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
 import { noType } from "../record/kind.ts";
 import type { TaskRecord } from "../record/record.ts";
+import { isSharedPort } from "../resources/ports.ts";
 import {
   type FileReference,
   sealedEnvironmentOf,
@@ -82,12 +84,17 @@ export function featuresOfNamed(named: NamedHeader): readonly string[] {
   const { schedule, personal, always } = named as Partial<
     Record<"schedule" | "personal" | "always", NamedValues["schedule"]>
   >;
-  const { type = "", files = [] } = (schedule ?? personal ?? always)?.definition.task ?? {};
+  const {
+    type = "",
+    files = [],
+    ports = [],
+  } = (schedule ?? personal ?? always)?.definition.task ?? {};
   return [
     ...featuresOfKind(named),
     ...(isSubmittedType(type) ? [submittedFilesFeature] : []),
     ...(sealedEnvironmentOf({ files }) ? [sealedRunsFeature] : []),
     ...(secretUploadsOf({ files }).length > 0 ? [taskSecretsFeature] : []),
+    ...(ports.some(isSharedPort) ? [sharedPortsFeature] : []),
   ];
 }
 

@@ -4,6 +4,7 @@ import type { Actor, Changer, Person } from "../access/owner.ts";
 import type { TaskCause } from "../causes.ts";
 import { BlanketError } from "../errors.ts";
 import type { EventView } from "../events/event.ts";
+import { publicPorts } from "../resources/ports.ts";
 import { isPoolOfFile } from "../spec/submitted-file.ts";
 import type { AttemptView, TaskView } from "../task/task-view.ts";
 
@@ -144,6 +145,7 @@ export function privateTask(task: TaskView): TaskView {
   const view = { ...template };
   for (const field of publicFields) Reflect.set(view, field, task[field]);
   view.reason = publicReasons.get(task.cause) ?? null;
+  view.ports = publicPorts(task.ports);
   // It is named after a step.
   if (task.pool && isPoolOfFile(task.pool)) Reflect.set(view, "pool", null);
   if (task.group) {

@@ -1,6 +1,7 @@
 import type { Person } from "../access/owner.ts";
 import { personOf } from "../access/person.ts";
 import { scheduleOwner } from "../older-data/schedule-creator.ts";
+import { publicPorts } from "../resources/ports.ts";
 import { type ResourcesView, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { dataUseText } from "../spec/data-use.ts";
@@ -118,7 +119,7 @@ export interface ScheduleView extends DefinitionView, ScheduleStatus, Person {
   /** Changes with each edit, pause and resume, but not with a run. */
   readonly revision: number;
   readonly owner: string;
-  /** It is another person's, so `task` has only its type and resources. */
+  /** It is another person's, so `task` has only its type, resources and shared ports. */
   readonly private?: true;
   readonly updatedBy: string;
 }
@@ -213,10 +214,17 @@ function typicalDuration(runs: readonly RunSummary[]): number | null {
 
 export function privateSchedule({ title: _title, ...schedule }: ScheduleView): ScheduleView {
   const { type, tags, resources } = schedule.task;
+  const ports = publicPorts(schedule.task.ports);
   return {
     ...schedule,
     private: true,
-    task: { type, tags, environment: {}, ...(resources && { resources }) },
+    task: {
+      type,
+      tags,
+      environment: {},
+      ...(resources && { resources }),
+      ...(ports.length > 0 && { ports }),
+    },
     source: null,
     reason: null,
     alerts: null,

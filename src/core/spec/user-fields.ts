@@ -7,10 +7,12 @@ import {
   killGraceFeature,
   oomPolicyFeature,
   preemptibleFeature,
+  sharedPortsFeature,
   streamsFeature,
 } from "../features.ts";
 import type { GpuOptions } from "../resources/gpu-options.ts";
 import type { OomPolicy } from "../resources/oom-policy.ts";
+import { isSharedPort } from "../resources/ports.ts";
 import {
   type Resources,
   sharesGpu,
@@ -56,7 +58,7 @@ export interface UserFields extends TaskDriver, GpuOptions {
   readonly interactive?: boolean;
   /** The same, and it also gets that client's environment. */
   readonly here?: boolean;
-  /** `NAME` or `NAME=NUMBER`. Replaces the type's. Absent if there are none. */
+  /** `NAME[=NUMBER][:shared]`. Replaces the type's. Absent if there are none. */
   readonly ports?: readonly string[];
   /** Replaces the type's rule. */
   readonly notify?: NotifyRule;
@@ -292,6 +294,7 @@ export function featuresOfFields(source: Partial<UserFields>): readonly string[]
     ...given.flatMap((name) => rules[name].feature ?? []),
     ...featuresOfRule(source.notify),
     ...(sharesGpu(source.resources) ? [gpuSharesFeature] : []),
+    ...(source.ports?.some(isSharedPort) ? [sharedPortsFeature] : []),
   ];
 }
 

@@ -2,7 +2,11 @@ import type { TaskId } from "../ids.ts";
 import type { CallerLimits } from "../rights/rights.ts";
 import type { TerminalSize } from "./frames.ts";
 
-export const streamVerbs = ["attach", "exec", "forward", "signal"] as const;
+/**
+ * `forward-shared` is for a caller who may reach only the shared ports. It is a verb and not a
+ * flag, because a node of an earlier release refuses an unknown verb, but would ignore a flag.
+ */
+export const streamVerbs = ["attach", "exec", "forward", "forward-shared", "signal"] as const;
 export type StreamVerb = (typeof streamVerbs)[number];
 
 /** What a node asks of a task's node, once it has admitted the caller. */

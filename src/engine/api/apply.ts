@@ -1,7 +1,6 @@
 import { personOf } from "../../core/access/person.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
-import { dataFeature } from "../../core/features.ts";
 import { createNestingCheck } from "../../core/group/nesting.ts";
 import { typeMistakes } from "../../core/group/type-mistakes.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
@@ -23,10 +22,10 @@ import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { inputRulesOf } from "../../core/rights/restriction.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import { namesData, referenceText } from "../../core/spec/data-use.ts";
-import { featuresOfRetention } from "../../core/spec/retention.ts";
 import { isSubmittedType, authorOf } from "../../core/spec/submitted-file.ts";
 import { dataListsIn } from "../../core/task-type/data-lists.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
+import { featuresOfKeys } from "../../core/task-type/key-features.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
 import { type LoadedType, type TypeEntry, clashingFile } from "../../core/task-type/type-entry.ts";
@@ -135,12 +134,6 @@ async function applyType(
     ],
     fileWarnings: fileWarnings(deps, loaded),
   };
-}
-
-/** A node without one of these features would find the type invalid. */
-function featuresOfKeys(type: TaskType): readonly string[] {
-  const hasData = dataListsIn(type).length > 0;
-  return [...featuresOfRetention(type.retention), ...(hasData ? [dataFeature] : [])];
 }
 
 /** Not an error, because a setup may apply its types before it puts its data. */

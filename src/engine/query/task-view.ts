@@ -58,6 +58,7 @@ import { withPortHolders } from "./port-holders.ts";
 import type { ExplainPreemption } from "./preemptions.ts";
 import { directoryOf } from "./result-directory.ts";
 import { hasScheduleChanged, type ScheduleChangesDeps } from "./schedule-changes.ts";
+import { withPortsInEffect } from "./shared-ports.ts";
 import type { Stalls } from "./stalls.ts";
 import type { StartGate } from "./start-gate.ts";
 import { type SubmittersCache, whyHeldBySubmitters } from "./submitters.ts";
@@ -134,7 +135,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
   const type = entry?.type && typeToRun(entry.type, spec);
   const { defaults, given } = runVariables(type, spec, deps.options.strictEnvironment);
   const group = groupOf(deps, record, state);
-  return toTaskView(record, {
+  const view = toTaskView(record, {
     state,
     scheduleChanged: hasScheduleChanged(deps, spec),
     group,
@@ -160,6 +161,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     closesAt: (id) => deps.members.find(id)?.member.temporary?.closesAt,
     holderName: (id) => (deps.members.isRetired(id) ? undefined : deps.members.nameOf(id)),
   });
+  return withPortsInEffect(deps, record, view);
 }
 
 function groupOf(

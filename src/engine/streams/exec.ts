@@ -46,6 +46,8 @@ export interface Target extends Pick<StreamRequest, "limits"> {
   readonly open: OpenFrame;
   /** The caller is the task's owner. */
   readonly isOwner: boolean;
+  /** The caller may not enter the task, and reaches only its shared ports. */
+  readonly isGuest: boolean;
   readonly signal: AbortSignal;
 }
 

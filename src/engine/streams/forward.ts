@@ -10,6 +10,7 @@ import { accountOf } from "../execution/person.ts";
 import type { Target } from "./exec.ts";
 import type { OpenCommands } from "./open-commands.ts";
 import { refused } from "./refusals.ts";
+import { portAskedFor } from "./shared-port.ts";
 
 interface ForwardDeps {
   readonly ports: Pick<EnginePorts, "accounts" | "sockets">;
@@ -22,7 +23,7 @@ export async function forwardLink(deps: ForwardDeps, target: Target): Promise<Li
   const { sockets } = ports;
   if (sockets === undefined) throw refused(`forward is not supported on ${options.name}.`);
   const { record, driver, open, signal } = target;
-  const given = open.probe ?? open.port ?? "";
+  const given = portAskedFor(open);
   const port = {
     ...findPort(target, given),
     commands: openCommands.processesIn(record.id),
@@ -40,7 +41,8 @@ export async function forwardLink(deps: ForwardDeps, target: Target): Promise<Li
       `${id} runs in a container that does not publish port ${given}; start it with --expose NAME=${given}.`,
     );
   }
-  const named = portNumberOf(given) === undefined ? `${given} (${port.port})` : given;
+  const isNumberShown = portNumberOf(given) === undefined && !target.isGuest;
+  const named = isNumberShown ? `${given} (${port.port})` : given;
   const where = port.isPublished ? ", on the address 0.0.0.0" : "";
   const reason = `no process of ${id} listens on its port ${named}; start the server there${where}.`;
   if (open.probe === undefined) throw refused(reason);

@@ -1,6 +1,7 @@
 // The node that a client calls. It passes the frames to and from the task's node unchanged.
 
 import { BlanketError } from "../../core/errors.ts";
+import { sharedPortsFeature } from "../../core/features.ts";
 import { type NodeId, shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { BulkRequest } from "../../core/peer/bulk.ts";
@@ -13,12 +14,14 @@ import { ownState } from "../../core/task/state.ts";
 import type { StreamCall, StreamControl } from "../../ports/control/streams.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { nodeAway } from "../membership/call-node.ts";
+import { assertMemberSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import { assertAllowed, refused } from "./refusals.ts";
 import type { StreamServer } from "./serve.ts";
+import { relayGuest, sharedNamesOf, type SharedPortDeps } from "./shared-port.ts";
 
-interface StreamApiDeps {
+interface StreamApiDeps extends SharedPortDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
@@ -45,9 +48,12 @@ export function createStreamApi(deps: StreamApiDeps): StreamControl {
   }
 
   async function route(call: StreamCall) {
-    const { verb, isAdmin, owner, signal } = call;
+    const { isAdmin, owner, signal, refusal } = call;
     assertAllowed(options);
     const record = await lookup.record(await lookup.id(call.idOrPrefix));
+    if (refusal && (call.verb !== "forward" || sharedNamesOf(deps, record).length === 0))
+      throw refusal;
+    const verb = refusal ? "forward-shared" : call.verb;
     const request: StreamRequest = {
       verb,
       id: record.id,
@@ -58,14 +64,18 @@ export function createStreamApi(deps: StreamApiDeps): StreamControl {
     const node = nodeOf(record, verb);
     const isHere = node === options.nodeId;
     if (!deps.members.isAlive(node)) throw nodeAway(deps, node, true);
+    if (refusal) assertMemberSupports(deps, node, { requires: [sharedPortsFeature] });
     count(call, node);
-    async function* remote(input: AsyncIterable<Frame>): AsyncGenerator<Frame> {
+    async function* remote(input: AsyncIterable<Frame>, stop = signal): AsyncGenerator<Frame> {
       const head: BulkRequest = { kind: "stream", ...request };
-      const { body } = await ports.network.request(node, head, signal, bytesOfFrames(input));
+      const { body } = await ports.network.request(node, head, stop, bytesOfFrames(input));
       yield* framesOf(body);
     }
+    const asGuest = (input: AsyncIterable<Frame>) =>
+      relayGuest(deps, record, input, signal, remote);
+    const elsewhere = refusal ? asGuest : remote;
     const local = (input: AsyncIterable<Frame>) => deps.serveStream(request, input, signal);
-    return { id: record.id, node, connect: isHere ? local : remote };
+    return { id: record.id, node, connect: isHere ? local : elsewhere };
   }
 
   return {

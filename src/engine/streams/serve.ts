@@ -5,11 +5,14 @@ import { limits } from "../../core/limits.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
+import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { Frame, Link, OpenFrame } from "../../core/stream/frames.ts";
-import type { StreamRequest } from "../../core/stream/request.ts";
+import type { StreamRequest, StreamVerb } from "../../core/stream/request.ts";
 import { typeToRun } from "../../core/task-type/run-variables.ts";
+import type { TaskType } from "../../core/task-type/task-type.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Driver } from "../../ports/driver.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady } from "../base/session.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import type { Run } from "../execution/runs.ts";
@@ -20,8 +23,11 @@ import { type ExecDeps, execStream, signalStream, type Target } from "./exec.ts"
 import { forwardLink } from "./forward.ts";
 import type { OpenCommands } from "./open-commands.ts";
 import { assertAllowed, refused } from "./refusals.ts";
+import { notShared, sharedNamesOf, type SharedPortDeps, whileShared } from "./shared-port.ts";
 
-interface StreamServerDeps extends ExecDeps, ArrivalsDeps, SubmittedFileDeps {
+interface StreamServerDeps extends ExecDeps, ArrivalsDeps, SubmittedFileDeps, SharedPortDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
   readonly replica: Replica;
   readonly drivers: Drivers;
   readonly openCommands: OpenCommands;
@@ -50,19 +56,33 @@ async function* serve(
   signal: AbortSignal,
 ): AsyncGenerator<Frame> {
   const frames = input[Symbol.asyncIterator]();
-  let link: Link;
+  async function* connect(target: Target): AsyncGenerator<Frame> {
+    let link: Link;
+    try {
+      link = await linkTo(state, request, target);
+    } catch (error) {
+      return yield errorFrame(error);
+    }
+    // Input that breaks off aborts `signal`.
+    pass(frames, link).catch(() => undefined);
+    yield* link.frames;
+  }
+  let target: Target;
   try {
     const { value: open } = (await frames.next()) as IteratorResult<Frame, undefined>;
     if (open?.kind !== "open")
       throw new BlanketError("BODY_MALFORMED", 'the first frame must have the kind "open".');
-    link = await linkTo(state, request, await findTarget(state, request, open, signal));
+    target = await findTarget(state, request, open, signal);
   } catch (error) {
-    if (!(error instanceof BlanketError)) throw error;
-    return yield { kind: "error", code: error.code, message: error.message };
+    return yield errorFrame(error);
   }
-  // Input that breaks off aborts `signal`.
-  pass(frames, link).catch(() => undefined);
-  yield* link.frames;
+  if (!target.isGuest) return yield* connect(target);
+  yield* whileShared(state, target, signal, (stop) => connect({ ...target, signal: stop }));
+}
+
+function errorFrame(error: unknown): Frame {
+  if (!(error instanceof BlanketError)) throw error;
+  return { kind: "error", code: error.code, message: error.message };
 }
 
 async function pass(frames: AsyncIterator<Frame>, link: Link): Promise<void> {
@@ -104,11 +124,11 @@ async function findTarget(
     const run = runs.ofTask(id).find(({ attempt }) => attempt === value.n);
     const driver = drivers.of(run?.journal ?? spec);
     assertLocal(driver, verb);
-    assertPermitted(state, request, record);
+    const isGuest = admit(state, request, record) === "guest";
     if (verb === "attach" && arrive(state, record, run, open)) hasStartedIt = true;
     if (value.phase === "CLOSED" || (run && record.started[run.attempt])) {
       const isOwner = request.owner === state.replica.rows.ownerOf(record);
-      return { record, driver, run, open, signal, isOwner, limits: request.limits };
+      return { record, driver, run, open, signal, isOwner, isGuest, limits: request.limits };
     }
     await sleep(ports.clock, pauseMs);
   }
@@ -132,19 +152,34 @@ function assertLocal({ name, traits }: Driver, verb: string): void {
   throw new BlanketError("FEATURE_UNSUPPORTED", message);
 }
 
-/** A shell could print the task's secrets, and set the variables that its type forbids. */
-function assertPermitted({ ports, options }: State, request: StreamRequest, record: TaskRecord) {
+/** A guest reaches only the shared ports. */
+function admit(state: State, request: StreamRequest, record: TaskRecord): "entrant" | "guest" {
+  const { verb, isAdmin } = request;
   const { spec } = record.decided;
-  const own = entryOfTask(ports, spec)?.type;
-  const type = own && typeToRun(own, spec);
-  const isStrict = options.strictEnvironment === true || own?.isStrict === true;
-  // The task user can read the secrets of other steps too.
-  const mayHaveSecrets = type?.secrets.length !== 0 || spec.asTaskUser === true;
-  if (request.isAdmin || (!isStrict && !mayHaveSecrets)) return;
+  const own = entryOfTask(state.ports, spec)?.type;
+  const why = isAdmin ? undefined : whyOnlyAdmins(state, own, spec);
+  if (why === undefined && verb !== "forward-shared") return "entrant";
+  // Only the type can tell whether its task may share a port.
+  const isTypeKnown = own !== undefined && typeToRun(own, spec) !== undefined;
+  if (isForward(verb) && isTypeKnown && sharedNamesOf(state, record).length > 0) return "guest";
+  if (verb === "forward-shared") throw notShared(record, []);
   throw new BlanketError(
     "SCOPE_EXCEEDED",
-    `${request.verb} needs scope admin for this task, because it ${isStrict ? "has a strict environment" : "may have secrets"}; use such a token.`,
+    `${verb} needs scope admin for this task, because it ${why}; use such a token.`,
   );
+}
+
+/** A shell could print the task's secrets, and set the variables that its type forbids. */
+function whyOnlyAdmins({ options }: State, own: TaskType | undefined, spec: TaskSpec) {
+  if (options.strictEnvironment === true || own?.isStrict === true)
+    return "has a strict environment";
+  const type = own && typeToRun(own, spec);
+  // The task user can read the secrets of other steps too.
+  return type?.secrets.length !== 0 || spec.asTaskUser === true ? "may have secrets" : undefined;
+}
+
+function isForward(verb: StreamVerb): boolean {
+  return verb === "forward" || verb === "forward-shared";
 }
 
 /** Returns whether the task was waiting for a client. */
@@ -165,7 +200,7 @@ function arrive(state: State, { id, decided }: TaskRecord, run: Run | undefined,
 
 async function linkTo(state: State, request: StreamRequest, target: Target): Promise<Link> {
   const { verb, id, owner = "" } = request;
-  if (verb === "forward") return forwardLink(state, target);
+  if (isForward(verb)) return forwardLink(state, target);
   const { record, open, signal } = target;
   const stream =
     verb === "attach"

@@ -16,6 +16,7 @@ import { ruleOf, withPool } from "../../core/pool/membership.ts";
 import { pickGpuOptions, withImpliedGpu } from "../../core/resources/gpu-options.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { pluginRefusal, asCallersChoice } from "../../core/rights/file-rights.ts";
+import { assertMayShare } from "../../core/rights/shared-ports.ts";
 import { assertDriverFits } from "../../core/spec/check-driver.ts";
 import { mergeData } from "../../core/spec/data-use.ts";
 import { undated, secretNamesOf } from "../../core/spec/file-reference.ts";
@@ -75,6 +76,7 @@ export function specOf(
   });
   const personal = { ...applied, ...person };
   if (type.steps === undefined) assertDriverAllowed(options, type, personal);
+  assertMayShare(type, options.strictEnvironment, applied.ports);
   if (applied.preemptible) assertMayStartAgain(type);
   const features = [
     ...requiredBy(submission),

@@ -8,6 +8,7 @@ import { noTimeLimit, type Occupant, without } from "../../core/placement/host.t
 import { backfillMsMax, isKeptFrom } from "../../core/placement/kept-room.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { isStopping } from "../../core/register/value.ts";
+import { areSamePorts } from "../../core/resources/ports.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { longestStopMs } from "../../core/stop/grace.ts";
@@ -37,9 +38,11 @@ export interface AmendDeps extends RetimeDeps {
 
 const amendable = ["name", "labels", "timeoutMs", "checkpointPaths"];
 
-export function isAmendment(edit: TaskEdit): boolean {
+export function isAmendment(spec: TaskSpec, edit: TaskEdit): boolean {
   const fields = changedFields(edit);
-  return fields.length > 0 && fields.every((each) => amendable.includes(each));
+  const changesOnlySharing = areSamePorts(spec.ports ?? [], edit.ports ?? []);
+  const allowed = spec.ports && changesOnlySharing ? [...amendable, "ports"] : amendable;
+  return fields.length > 0 && fields.every((each) => allowed.includes(each));
 }
 
 /**

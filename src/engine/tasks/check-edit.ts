@@ -5,6 +5,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
 import { withPool, ruleOf } from "../../core/pool/membership.ts";
+import { isSharedPort } from "../../core/resources/ports.ts";
 import type { DataUse } from "../../core/spec/data-use.ts";
 import { secretUploadsOf } from "../../core/spec/file-reference.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
@@ -54,6 +55,7 @@ export async function checkEdited(
   if (changesDriver(edit) || gpuFields.some((name) => edit[name] !== undefined))
     assertGpuOptionsFit(deps, spec);
   if (edit.preemptible) await resubmitted(deps, spec, [""], { preemptible: true });
+  if (edit.ports?.some(isSharedPort)) await resubmitted(deps, spec, [""], { ports: edit.ports });
 }
 
 async function checkRefiled(deps: CheckEditDeps, spec: TaskSpec): Promise<void> {

@@ -287,7 +287,7 @@ function editChange(
     draft(record) {
       const { value } = record.decided;
       const bounded = (spec: TaskSpec) => editedUnderTimeoutMax(deps, record, spec, edit, rights);
-      if (value.phase === "CLAIMED" && isAmendment(edit)) {
+      if (value.phase === "CLAIMED" && isAmendment(record.decided.spec, edit)) {
         assertRevisionOf(record, revisions);
         const amended = bounded(amendedSpec(deps, record, edit));
         if (!isAdmin({ scope })) assertMayExtend(deps, record, value.owner, amended);
@@ -353,7 +353,7 @@ function alreadyClaimed({ members }: EditorDeps, record: TaskRecord): BlanketErr
   const startedAt = started === undefined ? null : rfc3339(started.at);
   const advice =
     value.phase === "CLAIMED"
-      ? "change only its checkpoint paths, name, labels or timeout, or "
+      ? "change only the sharing of its ports, its checkpoint paths, name, labels or timeout, or "
       : "";
   const when = startedAt === null ? "just now" : `and started it at ${startedAt}`;
   return new BlanketError(

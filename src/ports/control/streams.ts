@@ -1,3 +1,4 @@
+import type { BlanketError } from "../../core/errors.ts";
 import type { CallerLimits } from "../../core/rights/rights.ts";
 import type { OpenCommandsView } from "../../core/stream/commands.ts";
 import type { Frame } from "../../core/stream/frames.ts";
@@ -12,6 +13,8 @@ export interface StreamCall {
   readonly owner: string;
   readonly isAdmin: boolean;
   readonly limits?: CallerLimits | undefined;
+  /** Why the caller may not enter the task. They can still forward to a port that it shares. */
+  readonly refusal?: BlanketError | undefined;
   readonly signal: AbortSignal;
 }
 

@@ -250,7 +250,7 @@ const table = {
     flag: "expose",
     kind: "list",
     placeholder: "web, api=8888",
-    hint: "The task finds a free port in PORT_WEB, or gets the one that you name.",
+    hint: "The task finds a free port in PORT_WEB, or gets the one that you name. With web:shared, colleagues can reach it.",
   },
   onLost: {
     label: "If its node is lost",

@@ -4,6 +4,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { type Actor, assertMayChange } from "../../../core/access/owner.ts";
 import { sameData } from "../../../core/compare.ts";
+import { BlanketError } from "../../../core/errors.ts";
 import { isTaskId } from "../../../core/ids.ts";
 import type { ActorControl, OwnerControl } from "../../../ports/control/owners.ts";
 import type { PeopleControl, PersonControl, TaskUse } from "../../../ports/control/people.ts";
@@ -16,6 +17,8 @@ declare module "fastify" {
     actor: Actor;
     /** The methods that differ for this caller. Use `controlFor`. */
     callerControl: ActorControl;
+    /** On a route with `isForGuests`: why the caller may not enter the task in the path. */
+    refusal: BlanketError | undefined;
   }
 }
 
@@ -28,8 +31,12 @@ type Control = OwnerControl & PeopleControl & PersonControl;
 export function identifyActors(app: FastifyInstance, control: Control): void {
   async function requireOwn(request: FastifyRequest, reference: string): Promise<void> {
     const { id, owner } = await control.find(reference);
-    assertMayChange(request.actor, id, owner);
     Object.assign(request.params as object, { id });
+    try {
+      assertMayChange(request.actor, id, owner);
+    } catch (error) {
+      admitAsGuest(request, error);
+    }
   }
 
   // A submission needs these three times, and most requests come from the same caller.
@@ -40,6 +47,7 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
     return latest.methods;
   }
 
+  app.decorateRequest("refusal");
   // Getters, because a local caller's Unix user is known only just before the handler.
   app.decorateRequest("actor", {
     getter() {
@@ -69,8 +77,12 @@ export function identifyActors(app: FastifyInstance, control: Control): void {
  */
 export function keepTasksPrivate(app: FastifyInstance, control: PeopleControl): void {
   async function admit(request: FastifyRequest, reference: string): Promise<void> {
-    const id = await control.admitToTask(request.actor, reference, useOf(request));
+    const { actor, routeOptions } = request;
+    const isForGuests = routeOptions.config.contract?.isForGuests === true;
+    const id = await control.admitToTask(actor, reference, isForGuests ? "public" : useOf(request));
     Object.assign(request.params as object, { id });
+    if (!isForGuests) return;
+    await control.admitToTask(actor, id, "any").catch((error) => admitAsGuest(request, error));
   }
 
   app.addHook("onRequest", (request, _reply, done) => {
@@ -78,6 +90,13 @@ export function keepTasksPrivate(app: FastifyInstance, control: PeopleControl): 
     if (reference === undefined || !control.checksAccount(request.actor)) done();
     else callbackify(admit)(request, reference, done);
   });
+}
+
+/** Throws the error, unless it is a refusal and the route has `isForGuests`. */
+function admitAsGuest(request: FastifyRequest, error: unknown): void {
+  const isRefusal = error instanceof BlanketError && error.code === "SCOPE_EXCEEDED";
+  if (!isRefusal || request.routeOptions.config.contract?.isForGuests !== true) throw error;
+  request.refusal ??= error;
 }
 
 function useOf({ routeOptions, query }: FastifyRequest): TaskUse {

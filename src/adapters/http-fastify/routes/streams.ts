@@ -92,6 +92,7 @@ function callOf(request: FastifyRequest<{ Params: { id: string } }>, { signal }:
     owner: request.actor.owner,
     isAdmin: isAdmin(request),
     limits: limitsOf(request),
+    refusal: request.refusal,
     signal,
   };
 }

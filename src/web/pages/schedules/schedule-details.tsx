@@ -4,6 +4,7 @@ import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
 import { isAlways } from "../../../core/spec/schedule-definition.ts";
 import { counted } from "../../../present/count.ts";
 import { privateText } from "../../../present/owners.ts";
+import { portTexts } from "../../../present/ports.ts";
 import { dependsOnZone, expectedTicks, keptText, scriptText } from "../../../present/schedule.ts";
 import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
 import { shownPath } from "../../../present/submitted-file.ts";
@@ -210,6 +211,7 @@ function Template({ schedule }: { readonly schedule: ScheduleView }) {
           ["Files", [...new Set(uploads.map(({ path }) => shownPath(type, path)))].join(", ")],
           ["Data sets", dataLinks(task.data)],
           ["Tags", tags.join(", ")],
+          ["Ports", portTexts(task.ports).join(", ")],
           ["Labels", lines(shownLabels(labels))],
           ["Directory", cwd],
           ["Environment", task.hasSealedEnvironment && "The owner’s, sealed"],

@@ -9,6 +9,7 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import { commitLines } from "../../../present/commits.ts";
 import { keptUntilText } from "../../../present/kept.ts";
 import { accountText } from "../../../present/owners.ts";
+import { portTexts } from "../../../present/ports.ts";
 import { gpuChoiceText } from "../../../present/resource-input.ts";
 import { checkpointPathsText, killGraceText } from "../../../present/stop-options.ts";
 import { shownPath } from "../../../present/submitted-file.ts";
@@ -344,7 +345,7 @@ function Options({ task }: Props) {
           ["Secrets", task.secretNames?.join(", ")],
           ["Stdin", codeOf(task.stdin)],
           ["Terminal", task.tty && "yes"],
-          ["Ports", codeOf(task.ports.join(", "))],
+          ["Ports", codeOf(portTexts(task.ports).join(", "))],
           ["Outputs", codeOf(task.outputs.join(", "))],
         ]}
       />
