@@ -41,8 +41,10 @@ export class Validate extends Command {
     }
     const known = all ?? (read.some(isNodeWorkflow) ? await connect(flags).taskTypes() : []);
     const types = validateNesting(read, known);
-    const warningsOn = (type: TypeReport) =>
-      type.valid ? typeWarnings(type, isNodeWorkflow(type) ? known : undefined, types) : [];
+    const warningsOn = (type: TypeReport) => [
+      ...(type.sizeWarning === undefined ? [] : [type.sizeWarning]),
+      ...(type.valid ? typeWarnings(type, isNodeWorkflow(type) ? known : undefined, types) : []),
+    ];
     const answers = types.map((type) => {
       const { name, configFile, valid, problems } = type;
       const notes = notesOn(type);

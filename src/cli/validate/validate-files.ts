@@ -9,6 +9,7 @@ import { taskTypeSchema } from "../../contract/task-type/schema.ts";
 import { placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
 import { createNestingCheck, type WrittenType } from "../../core/group/nesting.ts";
 import { typeMistakes } from "../../core/group/type-mistakes.ts";
+import { typeSizeError } from "../../core/task-type/text-size.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -16,7 +17,10 @@ import { say } from "../terminal/terminal.ts";
 
 export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
   Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "hook" | "steps">> &
-  Partial<Pick<LoadedType, "document" | "type">>;
+  Partial<Pick<LoadedType, "document" | "type">> & {
+    /** It is no problem, because a node loads a larger file from its own directory. */
+    readonly sizeWarning?: string;
+  };
 
 /**
  * Checks a type file, or the type files in a directory, with the code that a node uses.
@@ -34,7 +38,11 @@ export function validateSource(source: TypeSource): TypeReport {
   const valid = problems.length === 0;
   const keys = { schedule: type?.schedules, hook: type?.hooks, steps: document?.["steps"] };
   const report = { name, configFile, valid, problems, ...keys, document, ...(type && { type }) };
-  return withLateProblems(report, places);
+  const tooLarge = typeSizeError(configFile, Buffer.byteLength(source.toml));
+  return withLateProblems(
+    { ...report, ...(tooLarge && { sizeWarning: tooLarge.message }) },
+    places,
+  );
 }
 
 /** Checks a node's type further. Its steps are left out if masked values make it invalid. */

@@ -5,7 +5,6 @@ import { createNestingCheck } from "../../core/group/nesting.ts";
 import { typeMistakes } from "../../core/group/type-mistakes.ts";
 import { describeUnavailable } from "../../core/hook/hook.ts";
 import type { NodeId } from "../../core/ids.ts";
-import { limits } from "../../core/limits.ts";
 import {
   type AppliedType,
   assertTypeRevision,
@@ -27,6 +26,7 @@ import { dataListsIn } from "../../core/task-type/data-lists.ts";
 import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
 import { featuresOfKeys } from "../../core/task-type/key-features.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
+import { typeSizeError } from "../../core/task-type/text-size.ts";
 import { diffTypes } from "../../core/task-type/type-diff.ts";
 import { type LoadedType, type TypeEntry, clashingFile } from "../../core/task-type/type-entry.ts";
 import type { ApplyControl, TypeUpdate } from "../../ports/control/task-types.ts";
@@ -171,11 +171,8 @@ function checkedType(
   { type, document, problems }: LoadedType,
 ): TaskType {
   const bytes = new TextEncoder().encode(toml).length;
-  const bytesMax = limits.clusterTypeBytesMax;
-  if (bytes > bytesMax) {
-    const message = `the task type ${name} is ${Math.ceil(bytes / 1_024)} KiB, but the limit for a cluster type is ${bytesMax / 1_024} KiB; move long commands into scripts and list them in files_to_include.`;
-    throw new BlanketError("SPEC_TOO_LARGE", message, { bytes, bytesMax });
-  }
+  const tooLarge = typeSizeError(`the task type ${name}`, bytes);
+  if (tooLarge) throw tooLarge;
   if (type === undefined) throw invalidType(name, problems);
   if (type.filesToInclude.length > 0 && includes === undefined) {
     const message =

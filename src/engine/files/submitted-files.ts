@@ -2,7 +2,6 @@
 
 import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { limits } from "../../core/limits.ts";
 import { valueIn } from "../../core/named/named.ts";
 import { withUtf16Mark } from "../../core/older-data/unmarked-utf16.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -16,6 +15,7 @@ import {
   submittedFilePath,
   isSubmittedType,
 } from "../../core/spec/submitted-file.ts";
+import { typeSizeError } from "../../core/task-type/text-size.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -68,11 +68,8 @@ async function parsed(
   file: FileReference,
 ): Promise<TypeEntry> {
   const { sha256, sizeBytes: bytes } = file;
-  const bytesMax = limits.clusterTypeBytesMax;
-  if (bytes > bytesMax) {
-    const message = `${name} is ${Math.ceil(bytes / 1_024)} KiB, but the limit is ${bytesMax / 1_024} KiB; move long commands into scripts and list them in files_to_include.`;
-    throw new BlanketError("SPEC_TOO_LARGE", message, { bytes, bytesMax });
-  }
+  const tooLarge = typeSizeError(name, bytes);
+  if (tooLarge) throw tooLarge;
   await requireBlob(deps, file, name);
   const { text, problem } = decodeText(withUtf16Mark(await readWholeBlob(deps.ports, sha256)));
   const loaded = problem
