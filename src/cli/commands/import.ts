@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 import { readLines, readLinesOf } from "../../archive/read-lines.ts";
@@ -45,6 +45,7 @@ export class Import extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Import);
     const { dir } = args;
+    if (dir !== "-") assertNoFile(dir);
     const counts = { imported: 0, known: 0, removed: 0, paused: 0, refused: 0 };
     let refusal: BlanketError | undefined;
     const progress = createProgress();
@@ -66,6 +67,15 @@ export class Import extends Command {
     sayNotExported(dir !== "-");
     assertNoneRefused(counts, refusal, definitions?.refusal);
   }
+}
+
+function assertNoFile(dir: string): void {
+  if (!existsSync(dir) || statSync(dir).isDirectory()) return;
+  throw invalidFlag(
+    "DIR",
+    dir,
+    "pass a directory written by `blanket export`, or - to read task lines from stdin; for a backup, use `blanket restore`",
+  );
 }
 
 function report(counts: Counts, restored: DefinitionCounts | undefined, isJson: boolean) {
