@@ -22,7 +22,7 @@ const chunkOverheadBytes = 256;
 const hookBodies = { bytesMax: limits.hookBodyBytesMax, advice: "send a link to the content" };
 const otherBodies = {
   bytesMax: limits.bodyBytesMax,
-  advice: "upload large content as a file (-F name=@file)",
+  advice: "upload large content as a file (-f FILE, or -F name=@file with curl)",
 };
 
 function readBody(

@@ -216,7 +216,7 @@ function tooManyFiles(): BlanketError {
 function dataTooLarge(): BlanketError {
   return new BlanketError(
     "BODY_TOO_LARGE",
-    `the part data is larger than ${limits.bodyBytesMax / 1_024} KiB; send large content as a file (-F name=@file).`,
+    `the part data is larger than ${limits.bodyBytesMax / 1_024} KiB; send large content as a file (-f FILE, or -F name=@file with curl).`,
     { bytesMax: limits.bodyBytesMax },
   );
 }

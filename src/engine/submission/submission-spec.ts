@@ -293,7 +293,7 @@ function tooLarge(bytes: number): BlanketError {
   const kib = Math.ceil(bytes / 1_024);
   return new BlanketError(
     "SPEC_TOO_LARGE",
-    `the task is ${kib} KiB, but the limit is 48 KiB; upload large content as a file (-F name=@file).`,
+    `the task is ${kib} KiB, but the limit is 48 KiB; upload large content as a file (-f FILE, or -F name=@file with curl).`,
     { bytes, bytesMax: limits.specBytesMax },
   );
 }

@@ -141,7 +141,7 @@ function tooMuchOverhead(): BlanketError {
   const bytesMax = limits.formOverheadBytesMax;
   return new BlanketError(
     "BODY_TOO_LARGE",
-    `the form fields and headers of the upload exceed ${bytesMax / 1_048_576} MiB; send large content as a file (-F name=@file).`,
+    `the form fields and headers of the upload exceed ${bytesMax / 1_048_576} MiB; send large content as a file (-f FILE, or -F name=@file with curl).`,
     { bytesMax },
   );
 }
