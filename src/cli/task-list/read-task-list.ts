@@ -60,13 +60,20 @@ async function isRegularFile(from: string): Promise<boolean> {
 
 export const tooLarge = `the task is larger than ${limits.bodyBytesMax / 1_024} KiB; upload large content as a file.`;
 
-/** Rejects a regular file as a whole, so that it can be submitted again without duplicates. */
+/**
+ * Rejects a regular file as a whole, so that it can be submitted again without duplicates. It stops
+ * at a value that is too large, as the submission will.
+ */
 async function checkEncoding(from: string): Promise<void> {
   if (!(await isRegularFile(from))) return;
-  for await (const { problem } of decodeInput(from)) {
-    if (problem === undefined) continue;
-    const sentence = `${from} ${problem} Nothing was submitted.`;
-    throw new BlanketError("COMMAND_INVALID", sentence, { file: from });
+  const splitter = createJsonSplitter();
+  for await (const { text, problem } of decodeInput(from)) {
+    if (problem !== undefined) {
+      const sentence = `${from} ${problem} Nothing was submitted.`;
+      throw new BlanketError("COMMAND_INVALID", sentence, { file: from });
+    }
+    splitter.push(text);
+    if ((splitter.pending()?.text.length ?? 0) > limits.bodyBytesMax) return;
   }
 }
 
