@@ -24,15 +24,20 @@ const deflate = promisify(deflateRaw);
 /** A sync flush ends at a byte boundary, so another block can follow. */
 const options = { level: 1, finishFlush: constants.Z_SYNC_FLUSH, chunkSize: 64 * 1024 };
 
+/** Most tasks leave less. For so little, the thread pool and large buffers cost more than zlib. */
+const smallBytes = 16 * 1024;
+const smallOptions = { ...options, chunkSize: 2 * 1024 };
+
 /** Random bytes in base64 shrink to three quarters, and a search for repeats gains nothing more. */
 const base64Ratio = 0.73;
 
 type Bytes = AsyncIterable<Uint8Array>;
 
 export function gzipped(bytes: Bytes): AsyncGenerator<Uint8Array> {
-  return framed(bytes, (block) =>
-    compresses(block, worthwhileRatio) ? deflate(block, options) : stored(block),
-  );
+  return framed(bytes, (block) => {
+    if (block.length <= smallBytes) return deflateRawSync(block, smallOptions);
+    return compresses(block, worthwhileRatio) ? deflate(block, options) : stored(block);
+  });
 }
 
 /** For text that has much base64. */
@@ -65,9 +70,14 @@ async function* framed(
 
 /** A block is valid until the next one is requested. */
 async function* blocksOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  const block = Buffer.allocUnsafeSlow(blockBytes);
+  let block = Buffer.allocUnsafe(smallBytes);
   let filled = 0;
   for await (const chunk of bytes) {
+    if (block.length < blockBytes && filled + chunk.length > block.length) {
+      const small = block;
+      block = Buffer.allocUnsafeSlow(blockBytes);
+      small.copy(block, 0, 0, filled);
+    }
     for (let rest = chunk; rest.length > 0;) {
       const part = rest.subarray(0, blockBytes - filled);
       block.set(part, filled);

@@ -1,4 +1,4 @@
-import { mkdir } from "node:fs/promises";
+import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 
 import { errnoOf } from "../core/errors.ts";
@@ -21,7 +21,8 @@ export async function makeDirectory(path: string, mode = 0o777): Promise<boolean
 
 async function makeOne(path: string, mode: number): Promise<boolean> {
   try {
-    await mkdir(path, { mode });
+    // A download makes one for each member, and the thread pool would double the cost.
+    mkdirSync(path, { mode });
     return true;
   } catch (error) {
     if (errnoOf(error) === "EEXIST") return false;

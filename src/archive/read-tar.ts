@@ -1,7 +1,7 @@
 import { pipeline, Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
+import { createGunzip, gunzipSync } from "node:zlib";
 
-import { BlanketError, errnoOf } from "../core/errors.ts";
+import { BlanketError, errnoOf, orUndefined } from "../core/errors.ts";
 import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
 import { parseSeconds } from "../core/output/file-times.ts";
@@ -48,6 +48,11 @@ export interface TarFile extends Dated {
   readonly pieces: AsyncIterable<Piece>;
 }
 
+/** A tar.gz that arrives, or one that is in memory. */
+export type Tarball = AsyncIterable<Uint8Array> | Uint8Array;
+
+const atOnce = { maxOutputLength: 1024 * 1024, chunkSize: 8 * 1024 };
+
 /** Type flags of entries that have no content, regardless of their size field. */
 const emptyTypes = "123456";
 
@@ -55,8 +60,15 @@ const emptyTypes = "123456";
  * Reads a tar.gz in the v7, ustar, pax or GNU format.
  * @throws UPLOAD_INVALID if the input is truncated or invalid
  */
-export function readTarball(archive: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
-  return readTar(unzipped(archive));
+export function readTarball(archive: Tarball): AsyncGenerator<TarEntry> {
+  return readTar(archive instanceof Uint8Array ? unzippedAtOnce(archive) : unzipped(archive));
+}
+
+/** A stream costs more than unzipping a small tarball. It takes over what is large or damaged. */
+async function* unzippedAtOnce(archive: Uint8Array): AsyncGenerator<Uint8Array> {
+  const whole = orUndefined(() => gunzipSync(archive, atOnce));
+  if (whole === undefined) yield* unzipped(Readable.from([archive]));
+  else yield whole;
 }
 
 /**
