@@ -1,4 +1,4 @@
-import { constants, lstatSync, renameSync } from "node:fs";
+import { constants, lstatSync, renameSync, type Stats } from "node:fs";
 import { rm } from "node:fs/promises";
 
 import { livePath, logName, logStreams } from "../../core/log/live.ts";
@@ -109,10 +109,19 @@ export async function removeLiveFiles(directory: string): Promise<void> {
 }
 
 export function exists(path: string): boolean {
+  return entryAt(path) !== undefined;
+}
+
+/** False for a link to a directory. */
+export function isRealDirectory(path: string): boolean {
+  return entryAt(path)?.isDirectory() === true;
+}
+
+function entryAt(path: string): Stats | undefined {
   try {
-    return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+    return lstatSync(path, { throwIfNoEntry: false });
   } catch (error) {
-    if (isAbsence(error)) return false;
+    if (isAbsence(error)) return undefined;
     throw diskFault(error, path);
   }
 }

@@ -11,7 +11,7 @@ import { historyName } from "../../core/resources/history.ts";
 import { failureName } from "../../core/task-type/shell-traps.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultFile, ResultNode } from "../../ports/files.ts";
-import { placesOf } from "./live-files.ts";
+import { isRealDirectory, placesOf } from "./live-files.ts";
 import { hasHole } from "./log-holes.ts";
 import { guardedLog, packedFile } from "./log-reading.ts";
 import { fileAt, readPart } from "./logs.ts";
@@ -45,10 +45,21 @@ export async function openWithLiveFiles(
 }
 
 async function openOwn(directory: string, name: string): Promise<ResultNode | undefined> {
-  const node = openLive(directory, name) ?? (await openResult(directory, name));
+  const node =
+    openLive(directory, name) ?? emptyFile(directory, name) ?? (await openResult(directory, name));
   const stream = streamOfLog(name);
   return stream && node?.kind === "file" ? guardedLog(directory, stream, node) : node;
 }
+
+/** Most tasks leave an empty log, and opening it would be most of the cost of reading the other. */
+function emptyFile(directory: string, name: string): ResultFile | undefined {
+  const found = fileAt(`${directory}/${name}`);
+  // A task may have replaced its directory with a link.
+  if (found?.size !== 0 || !isRealDirectory(directory)) return undefined;
+  return { kind: "file", sizeBytes: 0, modifiedAt: Math.trunc(found.mtimeMs), read: noBytes };
+}
+
+async function* noBytes(): AsyncGenerator<Uint8Array> {}
 
 /** Adds the live files of a running attempt to the entries of its directory. */
 export async function* withLiveEntries(

@@ -5,6 +5,7 @@ import {
   lstatSync,
   openSync,
   read as readCallback,
+  readSync,
   type Stats,
 } from "node:fs";
 import { open } from "node:fs/promises";
@@ -23,6 +24,8 @@ const read = promisify(readCallback);
 const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const appendFlags =
   constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW;
+/** For so little, the trip to the thread pool costs several times as much as the read. */
+const blockingBytesMax = 4 * 1024;
 const none = new Uint8Array();
 
 /** The last line of a progress file with its number, and some room. */
@@ -55,7 +58,7 @@ export function fileAt(path: string): Stats | undefined {
 
 /**
  * Reads up to `bytesMax` bytes from `offset` of the first of `places` that exists, and nothing if
- * that is not the given `inode`. It uses the thread pool, because a cold file may be slow.
+ * that is not the given `inode`. A larger file takes the thread pool, because it may be cold.
  */
 export async function readPart(
   places: readonly string[],
@@ -72,7 +75,10 @@ export async function readPart(
     const length = isWanted ? Math.min(bytesMax, there.size - offset) : 0;
     if (length <= 0) return none;
     const buffer = new Uint8Array(length);
-    const { bytesRead } = await read(fd, buffer, 0, length, offset);
+    const bytesRead =
+      there.size <= blockingBytesMax
+        ? readSync(fd, buffer, 0, length, offset)
+        : (await read(fd, buffer, 0, length, offset)).bytesRead;
     return buffer.subarray(0, bytesRead);
   } catch (error) {
     throw diskFault(error, path);

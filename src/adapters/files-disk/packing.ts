@@ -1,5 +1,5 @@
 import type { Stats } from "node:fs";
-import { lstat, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 
 import type { ArchiveEntry } from "../../archive/entry.ts";
 import {
@@ -24,7 +24,7 @@ import { guarded, ifExists } from "./fault.ts";
 import { readInputs, type InputList } from "./inputs/input-list.ts";
 import type { Donors } from "./inputs/share-inputs.ts";
 import { openItemTree, withItemLogs } from "./item-files.ts";
-import { exists, hasLiveLog, inputListPath, omissionsPath } from "./live-files.ts";
+import { exists, hasLiveLog, inputListPath, isRealDirectory, omissionsPath } from "./live-files.ts";
 import { withLiveEntries } from "./live-results.ts";
 import { restoreHoles } from "./log-reading.ts";
 import { tarBytesOf } from "./tar-bytes.ts";
@@ -49,7 +49,8 @@ export function createPacking(
       const { packArchive } = await import("../../archive/pack.ts");
       const omitted = createOmissionList();
       const note = omissionsPath(path);
-      const notCopied = parseOmissions((await ifExists(note, readFile(note, "utf8"))) ?? "");
+      const noted = exists(note) ? await ifExists(note, readFile(note, "utf8")) : undefined;
+      const notCopied = noted === undefined ? undefined : parseOmissions(noted);
       if (notCopied !== undefined) addOmissions(omitted, notCopied, part);
       for (const [name, reason] of part.lacks ?? [])
         omitted.add({ path: name, reason, isLoss: true });
@@ -66,7 +67,7 @@ export function createPacking(
   return {
     async pack(id, attempt, part = {}) {
       const path = directories.pathOf(id, attempt);
-      return hasLiveLog(path) || (await isDirectory(path)) ? packed(id, path, part) : undefined;
+      return hasLiveLog(path) || isRealDirectory(path) ? packed(id, path, part) : undefined;
     },
     async tarBytes(id, attempt, part = {}) {
       const path = directories.pathOf(id, attempt);
@@ -222,7 +223,3 @@ function logged(log: Log, task: string, omissions: Omissions | undefined): Omiss
 }
 
 const pathsLoggedMax = 20;
-
-async function isDirectory(path: string): Promise<boolean> {
-  return (await ifExists(path, lstat(path)))?.isDirectory() === true;
-}

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { backdateTree } from "../../../archive/backdate.ts";
 import { errnoOf } from "../../../core/errors.ts";
 import { diskFault, ifExists } from "../fault.ts";
-import { inputListPath } from "../live-files.ts";
+import { exists, inputListPath } from "../live-files.ts";
 
 export interface Input {
   /** The hash of the upload that provided it. Empty for an include or a directory. */
@@ -83,7 +83,8 @@ async function awaitNextTick(list: string): Promise<void> {
 
 export async function readInputs(directory: string): Promise<InputList | undefined> {
   const listPath = inputListPath(directory);
-  const handle = await ifExists(listPath, open(listPath));
+  // Most tasks have no list, and an lstat is cheaper than an exception.
+  const handle = exists(listPath) ? await ifExists(listPath, open(listPath)) : undefined;
   if (handle === undefined) return undefined;
   try {
     const text = await handle.readFile("utf8");
