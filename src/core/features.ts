@@ -44,6 +44,9 @@ export const jobScriptsFeature = "job-scripts";
 /** A node understands `around` and `span` in a search of its log. No spec requires it. */
 export const logPlacesFeature = "log-places";
 
+/** A node answers a list of reads in one stream. No spec requires it. */
+export const manyReadsFeature = "many-reads";
+
 /** The option `killGraceMs`, and the key `kill_grace` of `[[schedule]]`. */
 export const killGraceFeature = "kill-grace";
 
@@ -211,6 +214,7 @@ export const supportedFeatures: readonly string[] = [
   logPlacesFeature,
   commitsFeature,
   sharedPortsFeature,
+  manyReadsFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

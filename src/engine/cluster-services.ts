@@ -1,3 +1,4 @@
+import { createReader } from "./api/reads.ts";
 import type { ImportHere } from "./data-sets/import.ts";
 import { createVoteMover } from "./evacuation/vote-mover.ts";
 import { createTaskTakeover } from "./groups/task-takeover.ts";
@@ -95,7 +96,7 @@ export function createClusterServices(tasks: TaskServices, importHere: ImportHer
     failover,
     voteMover: createVoteMover(services),
     handleRequest: createRequestHandler({ ...tasks, chainShortener, handleNodeRequest }),
-    handleBulkRequest: createBulkHandler(base),
+    handleBulkRequest: createBulkHandler(base, createReader.bind(undefined, services)),
   });
   return { ...services, cluster };
 }

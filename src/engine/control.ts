@@ -15,6 +15,7 @@ import { createHookApi } from "./api/hooks.ts";
 import { createLogApi } from "./api/logs.ts";
 import { createNodeApi } from "./api/nodes.ts";
 import { createPoolApi } from "./api/pools.ts";
+import { createReadsApi } from "./api/reads.ts";
 import { createScheduleApi } from "./api/schedules.ts";
 import { createSecretApi } from "./api/secrets.ts";
 import { createStatsApi } from "./api/stats.ts";
@@ -48,6 +49,7 @@ export function createControl(services: FeatureServices, storeGuard: StoreGuard)
     ...createSubmitApi(services),
     ...createTaskApi({ ...services, listing, nodeApi, storeGuard }),
     ...createLogApi(streaming),
+    ...createReadsApi(streaming),
     ...createStreamApi(services),
     ...createCommandApi(services),
     ...createExportApi(services),

@@ -13,6 +13,7 @@ const requiredCounts: Readonly<Record<Mode, readonly string[]>> = {
     "machine sleeps",
     "sleeps changed",
     "large upload",
+    "many results read",
     "copied ahead",
     "piece forwarded",
     "transfer resumed",

@@ -141,7 +141,8 @@ async function answerTo(who: Who, request: string, { body }: RouteRule) {
   const report = () =>
     lab.node.request("PUT", path, { progress: Date.now() % 100, note: "canary" });
   const timer = setInterval(() => void report(), 300);
-  return lab.call(who, request, body).finally(() => clearInterval(timer));
+  const sent = body && JSON.parse(JSON.stringify(body).replace(":id", ids.ended));
+  return lab.call(who, request, sent).finally(() => clearInterval(timer));
 }
 
 describe("with accounts", () => {
@@ -160,7 +161,7 @@ describe("with accounts", () => {
     const request = await requestFor(route, rule);
     const refusals = Object.entries(outsiders).map(async ([caller, who]) => {
       const { status, text } = await answerTo(who, request, rule);
-      expect(text, caller).not.toMatch(/canary|"done":[1-9]/);
+      expect(text, caller).not.toMatch(/canary|"done":[1-9]|"archive":/);
       expect(status === 403, `${caller}: ${status} ${text}`).toBe(rule.who !== "all");
       expect(status, caller).not.toBe(401);
     });

@@ -27,10 +27,10 @@ export function auditChanges(app: FastifyInstance, log: Log): void {
  */
 export function audit(log: Log, request: FastifyRequest, reply: FastifyReply): void {
   const { caller, callerAddress, unixUser, method, url, routeOptions } = request;
-  const { isWebSocket, isForTasks, isOpen } = routeOptions.config.contract ?? {};
+  const { isWebSocket, isForTasks, isOpen, isReading } = routeOptions.config.contract ?? {};
   const isChange = isWebSocket ?? ["POST", "PUT", "PATCH", "DELETE"].includes(method);
   if (!isChange || request.isAudited || caller === undefined) return;
-  if (isForTasks === true) return;
+  if (isForTasks === true || isReading === true) return;
   // Or anyone who can reach the port could fill the log.
   if (isOpen && reply.statusCode >= 400) return;
   request.isAudited = true;

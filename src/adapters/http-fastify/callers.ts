@@ -281,6 +281,7 @@ function describeLackOf(
 
 export function isReading({ method, routeOptions }: FastifyRequest): boolean {
   if (routeOptions.config.contract?.isWebSocket === true) return false;
+  if (routeOptions.config.contract?.isReading === true) return true;
   return method === "GET" || method === "HEAD" || method === "OPTIONS";
 }
 

@@ -20,14 +20,23 @@ export function plainText(reply: FastifyReply, content: string): FastifyReply {
   return reply.type(textType).send(content);
 }
 
-/**
- * Streams a download of unknown length; a failure midway closes the connection. Aborts `hold` when
- * the stream ends or the client disconnects.
- */
 export function sendArchive(
   reply: FastifyReply,
   hold: Hold,
   { name, bytes }: { readonly name: string; readonly bytes: AsyncIterable<Uint8Array> },
+): FastifyReply {
+  reply.header("content-disposition", disposition(true, name));
+  return sendStream(reply.type("application/gzip"), hold, bytes);
+}
+
+/**
+ * Streams a download of unknown length; a failure midway closes the connection. Aborts `hold` when
+ * the stream ends or the client disconnects.
+ */
+export function sendStream(
+  reply: FastifyReply,
+  hold: Hold,
+  bytes: AsyncIterable<Uint8Array>,
 ): FastifyReply {
   const isAsked = reply.request.method !== "HEAD";
   const stream = Readable.from(isAsked ? bytes : [], { objectMode: false });
@@ -36,8 +45,7 @@ export function sendArchive(
     hold.release();
   });
   sandbox(reply);
-  reply.header("content-disposition", disposition(true, name));
-  return reply.type("application/gzip").send(stream);
+  return reply.send(stream);
 }
 
 /**

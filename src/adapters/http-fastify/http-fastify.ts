@@ -38,6 +38,7 @@ import { serveNodes } from "./routes/nodes.ts";
 import { serveOperations } from "./routes/operations.ts";
 import { serveOutput, withRawBytes } from "./routes/output.ts";
 import { servePools } from "./routes/pools.ts";
+import { serveReads } from "./routes/reads.ts";
 import { serveSchedules } from "./routes/schedules.ts";
 import { serveSecrets } from "./routes/secrets.ts";
 import { serveLinks } from "./routes/sign-in-links.ts";
@@ -233,6 +234,7 @@ async function serveResources(
   await serveEdits(app, routeDeps);
   serveBulk(app, routeDeps);
   serveOutput(app, routeDeps);
+  serveReads(app, routeDeps);
   serveStreams(app, routeDeps);
   serveTaskTypes(app, routeDeps);
   serveWorkers(app, routeDeps);

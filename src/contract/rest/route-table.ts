@@ -17,6 +17,7 @@ import type * as operations from "../routes/operations.ts";
 import type * as output from "../routes/output.ts";
 import type * as pools from "../routes/pools.ts";
 import type * as ranking from "../routes/ranking.ts";
+import type * as reads from "../routes/reads.ts";
 import type * as reports from "../routes/reports.ts";
 import type * as calendar from "../routes/schedules/calendar.ts";
 import type * as schedules from "../routes/schedules/schedules.ts";
@@ -51,6 +52,7 @@ type Modules =
   | typeof output
   | typeof pools
   | typeof ranking
+  | typeof reads
   | typeof reports
   | typeof schedules
   | typeof calendar

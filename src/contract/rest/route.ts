@@ -26,6 +26,8 @@ export interface Route {
   readonly isHook?: true;
   /** A GET that opens a WebSocket. It is admitted and audited as a change. */
   readonly isWebSocket?: true;
+  /** A POST that changes nothing. It has a body only because its list is too long for a URL. */
+  readonly isReading?: true;
   /** A page for browsers: other sites may link to it, and the API reference omits it. */
   readonly isPage?: true;
   /** Callers on the node's machine need no token, whatever `local_access` is. */

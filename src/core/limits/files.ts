@@ -98,6 +98,14 @@ export const fileLimits = {
   logPlacesEachWay: 100,
   /** The logs that one command searches at once: enough to hide the round trips. */
   logSearchesAheadMax: 8,
+  /** The tasks in one request for many results: a page of a listing. */
+  readsMax: 1_000,
+  /** One result in such a response. A larger one is worth a request that can be continued. */
+  readAnswerBytesMax: 256 * 1024,
+  /** A log that such a request searches. A larger one would delay all answers after it. */
+  readSearchBytesMax: 4 * 1024 * 1024,
+  /** The results that a node reads at once for such a request, which bounds its memory. */
+  readsAtOnceMax: 32,
   /** An attempt's log order file: a few thousand entries. Beyond that, older ones are thinned. */
   logOrderBytesMax: 64 * 1024,
   /** An attempt's usage history: about three hours of samples. Beyond that, it is thinned. */

@@ -4,6 +4,7 @@ import type { CallerLimits } from "../rights/rights.ts";
 import { type DataTree, isDataTree } from "../spec/data-use.ts";
 import { type StreamRequest, streamVerbs } from "../stream/request.ts";
 import type { ArchivePart, ByteRange, ItemPart, LogStream } from "../task/results.ts";
+import { readReadsRequest, type ReadsRequest } from "./reads.ts";
 
 /** An item's part of one of its pack's logs. */
 export interface LogSpan {
@@ -38,6 +39,8 @@ export type BulkRequest =
   | ({ readonly kind: "archive"; readonly id: TaskId; readonly attempt?: number } & ArchivePart)
   /** The findings, as lines of JSON. */
   | ({ readonly kind: "search" } & LogSearch)
+  /** One line for each read: its answer as JSON, or nothing if it failed. */
+  | ({ readonly kind: "reads" } & ReadsRequest)
   /** An uploaded file, by the SHA-256 of its content. */
   | { readonly kind: "blob"; readonly sha256: string }
   /** The bytes of an uploaded file from `start` to `end`. */
@@ -64,6 +67,10 @@ export function readBulkRequest(head: unknown): BulkRequest | undefined {
   if (kind === "blob" && typeof sha256 === "string") return { kind, sha256 };
   if (kind === "slice") return readSliceRequest(head);
   if (kind === "data") return readDataRequest(head);
+  if (kind === "reads") {
+    const request = readReadsRequest(head);
+    return request && { kind, ...request };
+  }
   if (kind === "workers" && isStringArray(tags) && typeof count === "number") {
     return { kind, tags, count };
   }

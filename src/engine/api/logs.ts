@@ -43,7 +43,7 @@ import type { Lookup } from "../replication/lookup.ts";
 import { gatherHistory } from "../stats/usage-history.ts";
 import { openResult, packResults, type ResultsDeps } from "./results.ts";
 
-interface LogApiDeps extends ResultsDeps {
+export interface LogApiDeps extends ResultsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly streamSlots: StreamSlots;
@@ -103,6 +103,11 @@ function outputApi(deps: LogApiDeps, choice?: ItemChoice): OutputControl {
       return openLog(logs, stream, offset);
     },
     logLosses: async (id, attempt) => allLosses(logsOf(await open(id, attempt), attempt)),
+    async isLogLarger(idOrPrefix, bytesMax, attempt) {
+      const { id, files } = await open(idOrPrefix, attempt);
+      if ((await files.logSize(id, "stdout", attempt)) > bytesMax) return true;
+      return (await files.logSize(id, "stderr", attempt)) > bytesMax;
+    },
     searchLog: async (id, request, signal) =>
       searchLog(await open(id, request.attempt), request, signal),
     findInLog: async (id, request, signal) =>
@@ -127,9 +132,9 @@ function outputApi(deps: LogApiDeps, choice?: ItemChoice): OutputControl {
       const { id, item } = await open(idOrPrefix, attempt);
       return openResult(deps, { id, attempt, outputs, item }, path);
     },
-    async archive(idOrPrefix, attempt, signal, { outputs, ...part } = {}) {
+    async archive(idOrPrefix, attempt, signal, { outputs, isUnmeasured, ...part } = {}) {
       const { id, item } = await open(idOrPrefix, attempt);
-      const archive = await packResults(deps, { id, attempt, outputs, item }, part);
+      const archive = await packResults(deps, { id, attempt, outputs, item, isUnmeasured }, part);
       return { ...archive, bytes: withSlot(archive.bytes, deps.streamSlots.take(signal)) };
     },
   };
@@ -262,7 +267,10 @@ function groupHasNoFiles(id: TaskId): BlanketError {
   return new BlanketError("FILE_UNKNOWN", message, { id, isGroup: true });
 }
 
-async function* withSlot<T>(items: AsyncIterable<T>, releaseSlot: () => void): AsyncGenerator<T> {
+export async function* withSlot<T>(
+  items: AsyncIterable<T>,
+  releaseSlot: () => void,
+): AsyncGenerator<T> {
   try {
     yield* items;
   } finally {

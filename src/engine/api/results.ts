@@ -41,6 +41,7 @@ interface Wanted {
   /** Reads the stored outputs instead of the directory. */
   readonly outputs?: boolean | undefined;
   readonly item?: OpenItem | undefined;
+  readonly isUnmeasured?: boolean | undefined;
 }
 
 interface Stored {
@@ -99,6 +100,8 @@ export async function packResults(
     const stored = await findStored(deps, wanted);
     throw stored ? await withOutputsHint(deps, stored, bytes) : bytes;
   }
+  // Measuring also finds out whether the changes are known.
+  if (wanted.isUnmeasured && !part.changed) return { id, tarBytes: undefined, bytes };
   const tarBytes = await files.tarBytes(id, attempt, part).catch(async (error: unknown) => {
     // A task without inputs has no list of them, and has made all of its files.
     const isUnknown = error instanceof BlanketError && "isChangesUnknown" in error.details;
@@ -128,7 +131,8 @@ async function packWithLosses(logs: AttemptLogs, part: ArchivePart) {
   });
 }
 
-function checkFilter({ outputs }: Wanted, part: ArchivePart): void {
+/** @throws QUERY_INVALID */
+export function checkFilter({ outputs }: Pick<Wanted, "outputs">, part: ArchivePart): void {
   const { exclude = [] } = part;
   if (outputs && isFiltered(part))
     throw invalidFilter("stored outputs are sent whole; leave out exclude and environments.");

@@ -149,9 +149,7 @@ async function* taskItems(run: Run, found: readonly TaskRecord[]): AsyncGenerato
   for (const record of records)
     yield { kind: "task", record: withoutSummary(record), nodes: ownerNames(run.deps, record) };
   if (run.request.results === false) return;
-  for (const record of records) {
-    if (record.decided.value.phase === "CLOSED") yield* run.files.resultsOf(record);
-  }
+  yield* run.files.resultsOf(records.filter(({ decided }) => decided.value.phase === "CLOSED"));
 }
 
 async function* namedItems(

@@ -20,12 +20,13 @@ import { uploadPrefixChars } from "../../core/task/results.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import { namedHolders } from "../files/possible-holders.ts";
-import { createResultFiles, type ResultFilesDeps } from "../files/result-files.ts";
+import type { ResultFilesDeps } from "../files/result-files.ts";
+import { type AttemptRead, packForBackup, withSmallTarballs } from "./results.ts";
 
 /** The files of one backup in progress. */
 export interface BackupFiles {
   blobsOf(record: TaskRecord): AsyncGenerator<BackupItem>;
-  resultsOf(record: TaskRecord): AsyncGenerator<BackupItem>;
+  resultsOf(records: readonly TaskRecord[]): AsyncGenerator<BackupItem>;
   /** One line for each reason for which results are absent. */
   absentResults(): readonly BackupItem[];
 }
@@ -47,23 +48,22 @@ export function createBackupFiles(deps: ResultFilesDeps): BackupFiles {
 
   return {
     blobsOf: (record) => blobItems(deps, seen, record),
-    async *resultsOf(record) {
-      const { id } = record;
-      const have = sharedUploads(record.decided.spec)
-        .filter(({ sha256 }) => seen.saved.has(sha256))
-        .map(({ sha256 }) => sha256.slice(0, uploadPrefixChars));
-      const namesInputs = have.length > 0;
-      const part = { withHistory: true, withoutBackups: true, ...(namesInputs && { have }) };
-      for (const attempt of endedAttemptsOf(record)) {
+    async *resultsOf(records) {
+      const reads = records.flatMap((record) => readsOf(record, seen.saved));
+      const byId = new Map(records.map((record) => [record.id, record]));
+      for await (const [read, small] of withSmallTarballs(deps, reads)) {
+        const { id, attempt } = read;
         try {
-          const bytes = await createResultFiles(deps).pack(id, attempt, part);
+          const bytes = small ?? (await packForBackup(deps, read));
           if (bytes === undefined) note(id, deleted);
-          else yield { kind: "results", id, attempt, bytes, ...(namesInputs && { namesInputs }) };
+          else
+            yield { kind: "results", id, attempt, bytes, ...(read.have && { namesInputs: true }) };
         } catch (error) {
           if (!(error instanceof BlanketError)) throw error;
-          if (error.code === "TASK_UNKNOWN") return;
+          if (error.code === "TASK_UNKNOWN") continue;
           // The record knows of a deletion even while the node is away.
-          const isDeleted = holdersOf(record, attempt).length === 0;
+          const record = byId.get(id);
+          const isDeleted = record !== undefined && holdersOf(record, attempt).length === 0;
           note(id, isDeleted ? deleted : absenceOf(deps, error));
         }
       }
@@ -71,6 +71,15 @@ export function createBackupFiles(deps: ResultFilesDeps): BackupFiles {
     absentResults: () =>
       Array.from(absent.values(), ({ why, ids }) => about(resultsText(ids), why)),
   };
+}
+
+/** A tarball only names the files of the uploads that are `saved`. */
+function readsOf(record: TaskRecord, saved: ReadonlySet<string>): readonly AttemptRead[] {
+  const have = sharedUploads(record.decided.spec)
+    .filter(({ sha256 }) => saved.has(sha256))
+    .map(({ sha256 }) => sha256.slice(0, uploadPrefixChars));
+  const task = { id: record.id, ...(have.length > 0 && { have }) };
+  return endedAttemptsOf(record).map((attempt) => ({ ...task, attempt }));
 }
 
 export function about(subject: string, why: Absence): Absence {

@@ -5,12 +5,12 @@ import type { BulkReply } from "../../ports/network.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
 /** A connected node stays silent this long only if its disk hangs. */
-const idleTimeoutMs = 60_000;
+const defaultTimeoutMs = 60_000;
 /** To continue a tarball, the node packs its beginning again without sending it. */
 const packedBytesPerMs = 10_000;
 
 /**
- * Requests a byte stream from another node. Fails if the node sends nothing for a minute, not
+ * Requests a byte stream from another node. Fails if the node sends nothing for too long, not
  * counting time in which the caller is not reading. The stream stays open until it has been read to
  * the end or `reader` is aborted.
  * @throws PEER_UNREACHABLE, also while the body is being read
@@ -20,6 +20,7 @@ export async function requestBulk(
   node: NodeId,
   request: BulkRequest,
   reader: AbortController,
+  idleTimeoutMs = defaultTimeoutMs,
 ): Promise<BulkReply> {
   let extraMs = request.kind === "archive" ? (request.offset ?? 0) / packedBytesPerMs : 0;
 

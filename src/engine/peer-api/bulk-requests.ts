@@ -1,10 +1,12 @@
 import { readBulkRequest, type BulkAnswer, type BulkRequest } from "../../core/peer/bulk.ts";
+import type { Wanted } from "../../core/peer/reads.ts";
 import { bytesOfFrames, framesOf } from "../../core/stream/frames.ts";
 import type { BulkHandler, BulkReply } from "../../ports/network.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { serveData, type ServeDataDeps } from "../data-trees/serve.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import type { Workers } from "../execution/workers.ts";
+import { type ReadOne, serveReads } from "../files/read-many.ts";
 import { encodeFindings, searchFile } from "../files/search-log.ts";
 import type { Members } from "../membership/members.ts";
 import type { StreamServer } from "../streams/serve.ts";
@@ -20,7 +22,10 @@ interface BulkRequestsDeps extends ServeDataDeps {
 }
 
 /** Serves bulk streams to other nodes: files, worker attachments and streams into tasks. */
-export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
+export function createBulkHandler(
+  deps: BulkRequestsDeps,
+  createReader: (wanted: Wanted, signal: AbortSignal) => ReadOne,
+): BulkHandler {
   const { files } = deps.ports;
   const serveWorkers = createWorkerStreamHandler(deps);
   return async (from, head, signal, input = absent.body) => {
@@ -41,6 +46,10 @@ export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
       const has = slice === undefined ? files.hasBlob : files.checkBlob;
       if (!files.isArriving(sha256) && !(await has(sha256))) return absent;
       return { head: bytes, body: files.readBlob(sha256, slice) };
+    }
+    if (request.kind === "reads") {
+      const readOne = createReader(request.wanted, signal);
+      return { head: bytes, body: serveReads(deps.ports.clock, request.reads, readOne) };
     }
     if (request.kind === "data") {
       const body = await serveData(deps, request);

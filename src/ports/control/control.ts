@@ -11,6 +11,7 @@ import type { NodeControl } from "./nodes.ts";
 import type { OwnerControl } from "./owners.ts";
 import type { PeopleControl } from "./people.ts";
 import type { PoolControl } from "./pools.ts";
+import type { ReadsControl } from "./reads.ts";
 import type { RestrictionControl } from "./restricted.ts";
 import type { ScheduleControl } from "./schedules.ts";
 import type { SecretControl } from "./secrets.ts";
@@ -32,6 +33,7 @@ export interface Control
     SubmitControl,
     TaskControl,
     LogControl,
+    ReadsControl,
     CommandControl,
     StreamControl,
     ExportControl,

@@ -99,6 +99,11 @@ export interface Archive {
   readonly tarBytes: number | undefined;
 }
 
+export interface ArchiveRequest extends ArchiveQuery {
+  /** The caller needs no `tarBytes`, which takes a walk of its own. */
+  readonly isUnmeasured?: boolean;
+}
+
 /** Reads the logs and result files of tasks. Any call may throw NODE_AWAY or FILES_GONE. */
 export interface OutputControl {
   /** @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
@@ -128,6 +133,8 @@ export interface OutputControl {
   ): Promise<ResultFile | undefined>;
   /** The output that the logs lack. Empty if they are whole. */
   logLosses(idOrPrefix: string, attempt?: number): Promise<readonly LogLoss[]>;
+  /** Whether either log has more than `bytesMax` bytes. */
+  isLogLarger(idOrPrefix: string, bytesMax: number, attempt?: number): Promise<boolean>;
   /** Searches on the node that has the log. @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
   searchLog(idOrPrefix: string, request: SearchRequest, signal: AbortSignal): Promise<LogFindings>;
   /** As `searchLog`, but for the text that a terminal shows. The last batch has the result. */
@@ -163,7 +170,7 @@ export interface OutputControl {
     idOrPrefix: string,
     attempt: number | undefined,
     signal: AbortSignal,
-    part?: ArchiveQuery,
+    part?: ArchiveRequest,
   ): Promise<Archive>;
 }
 

@@ -134,7 +134,11 @@ describe("the description of REST", () => {
 });
 
 describe("a route that changes something", () => {
-  const changes = routes.filter(({ method, isWebSocket }) => method !== "GET" || isWebSocket);
+  // These have a body only because a URL is too short for their lists.
+  const readingPosts = new Set(["POST /results/archives", "POST /results/logs"]);
+  const changes = routes
+    .filter(({ method, isWebSocket }) => method !== "GET" || isWebSocket)
+    .filter(({ method, path }) => !readingPosts.has(`${method} ${path}`));
 
   it("is never open to those who may only read", () => {
     expect(changes.length).toBeGreaterThan(10);

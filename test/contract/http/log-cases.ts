@@ -1,4 +1,18 @@
+const unknown = { id: "ffffffff-ffff-8fff-bfff-ffffffffffff" };
+const tooMany = Array.from({ length: 1_001 }, () => unknown);
+
 export const logCases = {
+  "POST /results/logs": {
+    right: ["/results/logs", 200, { tasks: [unknown], tail: 1 }],
+    wrong: ["/results/logs", "QUERY_INVALID", { tasks: [unknown], text: "a\nb" }],
+    boundary: ["/results/logs", "FIELD_INVALID", { tasks: tooMany }],
+    combined: ["/results/logs", "QUERY_INVALID", { tasks: [], text: "frogs", tail: 1 }],
+  },
+  "POST /results/archives": {
+    right: ["/results/archives", 200, { tasks: [unknown], changed: true }],
+    wrong: ["/results/archives", "QUERY_INVALID", { tasks: [{ id: "ffffffff" }] }],
+    boundary: ["/results/archives", 200, { tasks: [] }],
+  },
   "GET /task/{id}/log": {
     right: ["/task/SUCCESS/log?follow=true", 200],
     wrong: ["/task/SUCCESS/log?stream=stdin", "QUERY_INVALID"],

@@ -12,6 +12,16 @@ export const transferBugs: Bugs = {
       },
     ],
   },
+  "reads-out-of-order": {
+    what: "I74: a node asks a peer for results in another order than it merges them",
+    changes: [
+      {
+        file: "src/engine/files/read-many.ts",
+        text: "own.map(({ read }) => read)",
+        fault: "own.map(({ read }) => read).toReversed()",
+      },
+    ],
+  },
   "resumed-at-wrong-byte": {
     what: "a resumed transfer skips a byte",
     changes: [

@@ -9,6 +9,7 @@ import { amendRunning } from "./amendments.ts";
 import { createClient, type Client } from "./client.ts";
 import { createHookSender } from "./hooks.ts";
 import { createOperator, type Operator } from "./operator.ts";
+import { readResults } from "./reads.ts";
 import { createSubmissions, type Submissions, type Variation } from "./submissions.ts";
 import { submitWhole } from "./uploads.ts";
 
@@ -48,6 +49,7 @@ const actions: readonly (readonly [weight: number, act: (state: State) => void])
   [10, find],
   [4, list],
   [4, wait],
+  [3, ({ world, client, known }) => readResults(world, client, known.slice(-12))],
   [2, checkpoint],
   [1, ({ operator }) => operator.cordon()],
   [2, ({ operator }) => operator.removeLost()],

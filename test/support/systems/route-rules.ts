@@ -16,6 +16,7 @@ export interface RouteRule {
   /** The task in the path. Default: one that has ended, or for a change one that waits. */
   readonly on?: "running" | "array" | "pack" | "workflow";
   readonly query?: string;
+  /** `:id` in it stands for the task that has ended. */
   readonly body?: object;
 }
 
@@ -94,6 +95,9 @@ export const routeRules: Readonly<Record<string, RouteRule>> = {
   "GET /whoami": all,
   "GET /worker/": all,
   "GET /worker/:id": all,
+
+  "POST /results/logs": { ...filtered, body: { tasks: [{ id: ":id" }], lines: true } },
+  "POST /results/archives": { ...all, body: { tasks: [{ id: ":id" }] } },
 
   "GET /results/:id": secret,
   "GET /results/:id/*": secret,
