@@ -1,18 +1,24 @@
-import { existsSync } from "node:fs";
+import { appendFileSync, existsSync } from "node:fs";
 import { open, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 
-import { lostLinks } from "../../archive/omissions.ts";
+import { lostLinks, type Omissions } from "../../archive/omissions.ts";
 import { readLines } from "../../archive/read-lines.ts";
 import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
 import type { ExportOptions } from "../../client/export-import.ts";
 import { lossText } from "../../client/files/download.ts";
 import { fetchArchive } from "../../client/files/fetch.ts";
-import { makeEmptyDirectory, savePrivateFile } from "../../client/files/save-archive.ts";
+import { readAhead } from "../../client/files/read-ahead.ts";
+import {
+  makeEmptyDirectory,
+  savePrivateBytes,
+  savePrivateFile,
+} from "../../client/files/save-archive.ts";
 import { archiveNameOf, isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError } from "../../core/errors.ts";
 import { isTaskId } from "../../core/ids.ts";
+import type { ReadAnswer } from "../../core/peer/reads.ts";
 import { startingFiles } from "../../core/record/record.ts";
 import {
   importObstacle,
@@ -62,10 +68,9 @@ export async function exportDirectory(
   let [tasks, archives, incomplete] = [0, 0, 0];
   let reason: string | undefined;
   try {
-    for await (const line of lines) {
-      const task = JSON.parse(line) as ExportedTask;
-      const saved = await saveFiles(client, task, directory);
-      await list.appendFile(`${line}\n`);
+    for await (const [{ line, task }, answers] of withTarballs(client, lines)) {
+      const saved = await saveFiles(client, task, answers, directory);
+      appendFileSync(list.fd, `${line}\n`);
       tasks += 1;
       archives += saved.archives;
       if (saved.reason !== undefined) incomplete += 1;
@@ -78,6 +83,23 @@ export async function exportDirectory(
     await list.close();
   }
   return { tasks, archives, incomplete, ...(reason === undefined ? {} : { reason }) };
+}
+
+/** The line of most tasks is shorter. A longer one counts as several, which bounds the memory. */
+const usualLineChars = 16 * 1024;
+
+/** Adds an answer for each attempt of an ended task. */
+function withTarballs(client: Client, lines: AsyncIterable<string>) {
+  async function* parsed() {
+    for await (const line of lines) yield { line, task: JSON.parse(line) as ExportedTask };
+  }
+  return readAhead(client, parsed(), {
+    route: "POST /results/archives",
+    options: {},
+    readsOf: ({ task: { id, format, attempts } }) =>
+      format === unfinishedFormat ? [] : attempts.map(({ attempt }) => ({ id, attempt })),
+    weightOf: ({ line }) => Math.ceil(line.length / usualLineChars),
+  });
 }
 
 async function countTasks(client: Client, options: ExportOptions): Promise<number> {
@@ -97,7 +119,12 @@ interface Saved {
   readonly reason?: string;
 }
 
-async function saveFiles(client: Client, task: ExportedTask, directory: string): Promise<Saved> {
+async function saveFiles(
+  client: Client,
+  task: ExportedTask,
+  answers: readonly ReadAnswer[],
+  directory: string,
+): Promise<Saved> {
   const { spec } = task.record.decided;
   if (task.format === unfinishedFormat) {
     const obstacle = importObstacle(spec);
@@ -107,7 +134,7 @@ async function saveFiles(client: Client, task: ExportedTask, directory: string):
     return { archives: 0, reason };
   }
   if (spec.workflow === undefined || task.plan !== undefined) {
-    return saveAttempts(client, task, directory);
+    return saveAttempts(client, task, answers, directory);
   }
   const reason = "the workflow's plan is too large, or no reachable node has it";
   say(`${shortId(task.id)}: left out the list of steps: ${reason}`);
@@ -138,20 +165,18 @@ async function saveUploads(
 async function saveAttempts(
   client: Client,
   { id, attempt: newest, attempts }: ExportedTask,
+  answers: readonly ReadAnswer[],
   directory: string,
 ): Promise<Saved> {
   let archives = 0;
   let reason: string | undefined;
-  for (const { attempt } of attempts) {
+  for (const [number, { attempt }] of attempts.entries()) {
     const name = archiveNameOf(id, attempt === newest ? undefined : attempt);
     assert(isTaskId(id) && Number.isInteger(attempt), `the node named an invalid attempt, ${name}`);
     try {
-      const watch = watchOmissions();
-      const observer = { ...createObserver(), onProgress: undefined };
-      const ask = async () => watch.through(await fetchArchive(client, id, attempt, {}, observer));
-      await savePrivateFile(ask, join(directory, name));
+      const archive = answers[number]?.archive;
+      const omissions = await saveTarball(client, { id, attempt, archive }, join(directory, name));
       archives += 1;
-      const omissions = watch.result();
       sayOmissions(attempt === newest ? shortId(id) : `${shortId(id)}@${attempt}`, omissions);
       // The tarball lists the target of a link, and what that leads to is no part of the task.
       if (omissions !== undefined && omissions.lost > lostLinks(omissions))
@@ -165,6 +190,25 @@ async function saveAttempts(
     }
   }
   return { archives, ...(reason === undefined ? {} : { reason }) };
+}
+
+/** `archive` is the tarball in base64, if it has arrived already. Returns what it lacks. */
+async function saveTarball(
+  client: Client,
+  { id, attempt, archive }: { id: string; attempt: number; archive: string | undefined },
+  place: string,
+): Promise<Omissions | undefined> {
+  const watch = watchOmissions();
+  if (archive === undefined) {
+    const observer = { ...createObserver(), onProgress: undefined };
+    const ask = async () => watch.through(await fetchArchive(client, id, attempt, {}, observer));
+    await savePrivateFile(ask, place);
+  } else {
+    const bytes = Buffer.from(archive, "base64");
+    await watch.read(bytes);
+    savePrivateBytes(bytes, place);
+  }
+  return watch.result();
 }
 
 /** The same code is used for a directory that exists but is unreadable, which has an `errno`. */

@@ -44,7 +44,7 @@ export function tailOnlyNotice(id: string): () => void {
 
 /** `fields` are added to each line. */
 export async function printJsonLines(
-  items: AsyncIterable<LogItem>,
+  items: AsyncIterable<LogItem> | Iterable<LogItem>,
   fields: object = {},
 ): Promise<void> {
   for await (const item of items) {

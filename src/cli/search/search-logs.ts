@@ -2,6 +2,7 @@
 
 import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
+import { readAhead } from "../../client/files/read-ahead.ts";
 import type { SearchOptions } from "../../client/files/search-log.ts";
 import { isAboutMember, type Leaf, leavesOf, placeOf } from "../../client/follow/members.ts";
 import { itemsOf, selectOutput } from "../../client/follow/pack-items.ts";
@@ -11,6 +12,7 @@ import { limits } from "../../core/limits.ts";
 import { logStreams } from "../../core/log/live.ts";
 import { logLossText } from "../../core/log/loss.ts";
 import { type LogFinding, type LogGap, type LogMatch, searchLog } from "../../core/log/search.ts";
+import type { ReadAnswer } from "../../core/peer/reads.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Filter } from "../flags/filter.ts";
 import { shortId } from "../present/short-id.ts";
@@ -90,19 +92,42 @@ export async function* searchLogs(
   options: SearchOptions,
 ): AsyncGenerator<Found> {
   const left = new AbortController();
+  const signal = AbortSignal.any([left.signal, options.signal ?? []].flat());
   const ahead: AsyncIterable<Found>[] = [];
   try {
-    for await (const task of tasks) {
-      options.signal?.throwIfAborted();
-      if (!task.group && task.startedAt === null && task.attempts.length === 0) continue;
-      const signal = AbortSignal.any([left.signal, options.signal ?? []].flat());
-      ahead.push(started(searchTask(task, findingsIn(client, task, text, { ...options, signal }))));
+    for await (const [task, [answer]] of withFindings(client, tasks, text, options)) {
+      if (!hasLog(task) || answer?.events?.length === 0) continue;
+      const findings = answer?.events ?? findingsIn(client, task, text, { ...options, signal });
+      ahead.push(started(searchTask(task, findings)));
       if (ahead.length === limits.logSearchesAheadMax) yield* ahead.shift() ?? [];
     }
     for (const search of ahead) yield* search;
   } finally {
     left.abort();
   }
+}
+
+function hasLog({ group, startedAt, attempts }: TaskView): boolean {
+  return group !== null || startedAt !== null || attempts.length > 0;
+}
+
+function withFindings(
+  client: Client,
+  tasks: AsyncIterable<Searched>,
+  text: string,
+  { stream, attempt, item, signal }: SearchOptions,
+): AsyncIterable<readonly [Searched, readonly ReadAnswer<LogFinding>[]]> {
+  const isSearchedHere = ({ leaf }: Searched) =>
+    leaf?.output !== undefined && attempt === undefined;
+  return readAhead(client, tasks, {
+    route: "POST /results/logs",
+    options: { text, stream },
+    readsOf: (task) =>
+      !hasLog(task) || isSearchedHere(task)
+        ? []
+        : [{ id: task.id, attempt, item: task.leaf?.item?.index ?? item }],
+    signal,
+  });
 }
 
 function started<T>(source: AsyncGenerator<T>): AsyncIterable<T> {
@@ -134,7 +159,7 @@ async function* findingsIn(
 
 async function* searchTask(
   task: TaskView,
-  findings: AsyncIterable<LogFinding>,
+  findings: AsyncIterable<LogFinding> | Iterable<LogFinding>,
 ): AsyncGenerator<Found> {
   const problem = (what: string, why: string) =>
     ({ task, kind: "problem", text: `could not search ${what}${label(task)}: ${why}` }) as const;

@@ -14,6 +14,7 @@ import type { TarEntry } from "../../archive/read-tar.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shortIdDigits } from "../../core/ids.ts";
+import type { ReadAnswer } from "../../core/peer/reads.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
 import { escaped } from "../../present/escape.ts";
@@ -27,6 +28,7 @@ import { environmentNotices } from "./environments.ts";
 import { checkExclude, withoutExcluded } from "./exclude.ts";
 import { fetchForDirectory } from "./fetch.ts";
 import { createItemsTable, type ItemSource, itemsTableName } from "./items-table.ts";
+import { readAhead } from "./read-ahead.ts";
 import type { ResultRequests } from "./results.ts";
 import {
   makeEmptyDirectory,
@@ -122,19 +124,27 @@ export async function saveTask(
   return saveOne(client, { task }, directory, wanted);
 }
 
+function partOf({ changed = false, exclude = [], environments = true, copies }: Wanted) {
+  return { changed, exclude, environments, have: copies?.have ?? [] };
+}
+
+/** `archive` is the tarball in base64, if it has arrived with those of other members. */
 function saveOne(
   client: FileSource,
   { task, item }: Pick<Leaf, "task" | "item">,
   place: string,
-  { exclude = [], environments = true, ...wanted }: Wanted,
-  folder?: string,
+  wanted: Wanted,
+  { folder, archive }: { readonly folder?: string; readonly archive?: string | undefined } = {},
 ): Promise<Unpacked> {
-  const { attempt, outputs, changed = false, copies, ...observer } = wanted;
-  const part = { changed, exclude, environments, have: copies?.have ?? [], item: item?.index };
+  const { attempt, outputs, exclude, copies } = wanted;
+  const part = { ...partOf(wanted), item: item?.index };
   const ask = (isStored: boolean) =>
-    fetchForDirectory(client, task.id, attempt, isStored ? { outputs: true } : part, observer);
+    fetchForDirectory(client, task.id, attempt, isStored ? { outputs: true } : part, wanted);
   return saveDirectory(
-    () => orStoredOutputs(outputs && !item, ask),
+    async () =>
+      archive === undefined
+        ? orStoredOutputs(outputs && !item, ask)
+        : Buffer.from(archive, "base64"),
     place,
     outputs === true ? task.outputs : undefined,
     (all) => {
@@ -178,7 +188,7 @@ async function saveGroup(
     }
   }
 
-  async function save(leaves: readonly Leaf[]): Promise<void> {
+  async function save([leaves, [answer]]: WithTarball): Promise<void> {
     if (leaves[0] === undefined) return;
     const { task, path, output } = leaves[0];
     const isShared = sharesTarball(leaves[0]);
@@ -189,7 +199,7 @@ async function saveGroup(
       if (task.pack) await output?.();
       const { files, bytes, omissions } = await (isShared
         ? savePack(client, task, leaves, place, wanted)
-        : saveOne(client, leaves[0], place, wanted, folder));
+        : saveOne(client, leaves[0], place, wanted, { folder, archive: answer?.archive }));
       sum.members += leaves.length;
       sum.files += files;
       sum.bytes += bytes;
@@ -207,7 +217,7 @@ async function saveGroup(
   }
 
   try {
-    await eachAtOnce(downloads(), save);
+    await eachAtOnce(withTarballs(client, downloads(), wanted), save);
     const tsv = rows.length > 0 ? `folder\tstate\titem\n${rows.join("")}` : undefined;
     await saveTable(join(directory, "items.tsv"), tsv);
     await saveTable(join(directory, itemsTableName), await table.text(client, wanted));
@@ -217,6 +227,26 @@ async function saveGroup(
   }
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
+}
+
+type WithTarball = readonly [leaves: readonly Leaf[], answers: readonly ReadAnswer[]];
+
+/** The items that share the tarball of their pack take only one request anyway. */
+function withTarballs(
+  client: FileSource,
+  downloads: AsyncIterable<readonly Leaf[]>,
+  wanted: Wanted,
+): AsyncIterable<WithTarball> {
+  return readAhead(client, downloads, {
+    route: "POST /results/archives",
+    options: partOf(wanted),
+    readsOf: ([leaf]) =>
+      leaf === undefined || leaf.task.pack || sharesTarball(leaf)
+        ? []
+        : [{ id: leaf.task.id, item: leaf.item?.index }],
+    weightOf: (leaves) => leaves.length,
+    signal: wanted.signal,
+  });
 }
 
 function downloadKey(leaf: Leaf): string {

@@ -3,7 +3,8 @@ import { encodedName } from "../../core/file-name.ts";
 import type { LogLoss } from "../../core/log/loss.ts";
 import type { LogFinding } from "../../core/log/search.ts";
 import type { ArchiveQuery } from "../../core/task/results.ts";
-import { type Answer, endpoint } from "../api/endpoint.ts";
+import { requestOf } from "../api/call.ts";
+import { type Answer, type Body, endpoint } from "../api/endpoint.ts";
 import type { Http } from "../http.ts";
 import { statedLosses } from "../log.ts";
 import { checkExclude } from "./exclude.ts";
@@ -34,6 +35,8 @@ export interface FetchedDirectory {
 
 export type ArchiveOptions = ArchiveQuery & { readonly item?: number | undefined };
 
+export type ReadRoute = "POST /results/archives" | "POST /results/logs";
+
 /** `item` is the index of an item, if the task is a pack. */
 export interface ResultRequests extends InputRequests {
   archive(id: string, attempt?: number, part?: ArchiveOptions): Promise<FetchedArchive>;
@@ -58,6 +61,12 @@ export interface ResultRequests extends InputRequests {
   ): Promise<FetchedDirectory>;
   /** The lines of a task's log that contain literal text, and the parts that are missing. */
   searchLog(id: string, text: string, options?: SearchOptions): AsyncGenerator<LogFinding>;
+  /** The small results of many tasks, as one line of JSON for each. */
+  readMany<K extends ReadRoute>(
+    route: K,
+    body: Body<K>,
+    signal?: AbortSignal,
+  ): Promise<AsyncIterable<Uint8Array>>;
 }
 
 /** To continue a tarball or a stored output, the node reads its beginning again. */
@@ -98,6 +107,8 @@ export function resultRequests(http: Http): ResultRequests {
       return { entries, isCut: "x-blanket-cut" in answer.headers };
     },
     searchLog: (id, text, options) => findInLog(http, id, text, options),
+    readMany: (route: ReadRoute, body: Body<ReadRoute>, signal?: AbortSignal) =>
+      http.open(requestOf(route, {}, body, { signal, isRepeatable: true })),
     async archive(id, attempt, options = {}) {
       const { offset = 0 } = options;
       checkExclude(options.exclude);

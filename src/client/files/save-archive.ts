@@ -1,3 +1,4 @@
+import { rmSync, writeFileSync } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
@@ -5,7 +6,7 @@ import { backdateTree } from "../../archive/backdate.ts";
 import { linksAmong, resolveLink } from "../../archive/inner-link.ts";
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
 import { createOmissionList } from "../../archive/omissions.ts";
-import { readTarball, type TarEntry } from "../../archive/read-tar.ts";
+import { readTarball, type Tarball, type TarEntry } from "../../archive/read-tar.ts";
 import { unpackEntries, type Unpacked } from "../../archive/unpack.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
@@ -45,6 +46,16 @@ export async function savePrivateFile(ask: Ask, path: string): Promise<void> {
   await saveFile(ask, path, "DIR", 0o600);
 }
 
+/** Like `savePrivateFile`, for a new file in a directory that exists. @throws DOWNLOAD_FAILED */
+export function savePrivateBytes(bytes: Uint8Array, path: string): void {
+  try {
+    writeFileSync(path, bytes, { mode: 0o600 });
+  } catch (error) {
+    rmSync(path, { force: true });
+    throw failed(path, error);
+  }
+}
+
 /**
  * Unpacks into a new or empty directory, so it never overwrites the user's files. Leaves nothing
  * behind on failure. With `outputs`, saves only what they name. `complete` adds content that the
@@ -52,7 +63,7 @@ export async function savePrivateFile(ask: Ask, path: string): Promise<void> {
  * @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
 export async function saveDirectory(
-  ask: Ask,
+  ask: () => Promise<Tarball>,
   directory: string,
   outputs?: readonly string[],
   complete = (entries: AsyncIterable<TarEntry>) => entries,
@@ -122,7 +133,7 @@ export async function makeEmptyDirectory(directory: string, mode?: number): Prom
   let names: readonly string[];
   try {
     isThere = !(await makeDirectory(directory, mode));
-    names = await readdir(directory);
+    names = isThere ? await readdir(directory) : [];
   } catch (error) {
     throw unusable(directory, error);
   }

@@ -132,7 +132,7 @@ export async function readMember(
   }
 }
 
-async function* selectedLeaves(
+export async function* selectedLeaves(
   client: OutputSource,
   group: TaskView,
   { following, step, failed }: Selection,

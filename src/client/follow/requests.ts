@@ -1,6 +1,6 @@
 import { policies, withRetries } from "../retry.ts";
 
-// A group takes a request for each member, so these helpers pace and repeat requests.
+// A group can take many requests, so these helpers pace and repeat requests.
 
 /** Concurrent requests: enough to hide latency, but too few to fill the node's queues. */
 const atOnce = 8;
