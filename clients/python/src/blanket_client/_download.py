@@ -1,5 +1,6 @@
 """Unpacks a task's directory beside the user's files, and merges it only once it is complete."""
 
+import base64
 import errno
 import gzip
 import io
@@ -70,16 +71,26 @@ def download_tarball(
     download: Download,
     folders: Container[str] | None = None,
     item: int | None = None,
+    archive: str | None = None,
 ) -> Json:
-    """Merges a task's directory into `root`. Returns what was left out."""
+    """Merges a task's directory into `root`. Returns what was left out.
+
+    `archive` is the tarball in base64, if it has arrived with those of other members.
+    """
     path = f"/task/{id}/archive.tar.gz"
     exclude = [one if folders is None else in_each_folder(one) for one in download.exclude]
     use = partial(unpack, merge=Merge(root, download), folders=folders, exclude=exclude)
-    query: Json = {"changed": download.is_partial or None, "item": item}
+    if archive is not None:
+        return use(io.BytesIO(base64.b64decode(archive)))
+    return fetch_tarball(cluster, path, archive_options(download, exclude) | {"item": item}, use)
+
+
+def archive_options(download: Download, exclude: Sequence[str]) -> Json:
+    options: Json = {"changed": True} if download.is_partial else {}
     # The patterns for a pack are longer than the user's. `unpack` applies them in any case.
     if (exclude or download.is_source) and fits_in_request(exclude):
-        query |= {"exclude": exclude, "environments": not download.is_source}
-    return fetch_tarball(cluster, path, query, use)
+        options |= {"exclude": list(exclude), "environments": not download.is_source}
+    return options
 
 
 def unpack(

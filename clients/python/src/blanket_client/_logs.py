@@ -42,18 +42,27 @@ def read_log(
                 cursor.position = event.get("id", cursor.position)
                 if name in STREAMS:
                     yield name, base64.b64decode(data)
-                elif name == "cut":
-                    cut = json.loads(data)
-                    cause = "tail-only" if cut.pop("isTailOnly", False) else "size-limit"
-                    cursor.losses.append({"cause": cause} | cut)
-                    yield cut["stream"], cut["sizeBytes"]
-                elif name == "end":
-                    cursor.losses += json.loads(data).get("losses", [])
-                    follow = False
+                elif name in ("cut", "end"):
+                    yield from pieces_of([json.loads(data) | {"kind": name}], cursor.losses)
+                    follow = follow and name != "end"
             # The log of an unfinished task has no `end` event.
             if not follow:
                 return
         time.sleep(PAUSE_SECONDS)
+
+
+def pieces_of(events: Iterable[Json], losses: list[Json]) -> Iterator[Piece]:
+    """Adds what the log lacks to `losses`."""
+    for event in events:
+        if event["kind"] == "bytes":
+            yield event["stream"], base64.b64decode(event["data"])
+        elif event["kind"] == "cut":
+            cause = "tail-only" if event.get("isTailOnly") else "size-limit"
+            stream, size = event["stream"], event["sizeBytes"]
+            losses.append({"cause": cause, "stream": stream, "sizeBytes": size})
+            yield stream, size
+        elif event["kind"] == "end":
+            losses += event.get("losses", [])
 
 
 def refuse_losses(id: str, losses: list[Json], **rest: object) -> None:

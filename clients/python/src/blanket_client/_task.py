@@ -6,7 +6,7 @@ import os
 import re
 import time
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from datetime import datetime
 from functools import cache
 from pathlib import Path
@@ -15,16 +15,17 @@ from urllib.parse import quote
 
 from ._blobs import send_missing, timeout_for
 from ._connection import Node
-from ._download import download_tarball, report
+from ._download import archive_options, download_tarball, report
 from ._errors import BlanketError, Json, TaskFailed, log
 from ._exclude import read_patterns, warn_of_environments
 from ._http import CHUNK_BYTES, TIMEOUT_SECONDS, ask, is_outage, patience, request
 from ._inputs import unpack_inputs
 from ._items_table import save_items_table
-from ._logs import Cursor, read_log, refuse_losses, text_of
+from ._logs import Cursor, pieces_of, read_log, refuse_losses, text_of
 from ._merge import Download, make_directory
 from ._packs import download_items, items_of
 from ._plain import Identified
+from ._reads import read_ahead
 from ._record import Record
 from ._results import Trust, check_kind, result_of, results_of
 from ._session import Session, has_ended
@@ -277,15 +278,29 @@ class Task(Identified):
             yield download_tarball(self._cluster, self.id, root, download)
             return
         root.mkdir(parents=True, exist_ok=True)
-        for member in self._started_members():
+        options = archive_options(download, download.exclude)
+        for member, answer in self._members_with("/results/archives", options):
             folder, is_pack = root, "pack" in member.fields
             for part in (member.fields["step"], None if is_pack else member.fields["index"]):
                 if part not in (None, ""):
                     folder = make_directory(folder / re.sub(r"^\.|/", "_", str(part)))
             if is_pack:
                 yield from download_items(self._client, member.id, folder, download)
+            elif archive := answer.get("archive"):
+                yield download_tarball(self._cluster, member.id, folder, download, archive=archive)
             else:
                 yield from member._download(folder, download)
+
+    def _members_with(self, route: str, options: Json) -> Iterator[tuple[Task, Json]]:
+        """Each member that has started, with the route's answer. Groups and packs have none."""
+        members = self._started_members()
+        plain = [one.id for one in members if not one.fields["group"] and "pack" not in one.fields]
+        is_asked = set(plain).__contains__
+        with closing(read_ahead(self._cluster, route, options, plain)) as answers:
+            for member in members:
+                yield member, next(answers) if is_asked(member.id) else {}
+            # Reading to the end keeps the connection.
+            next(answers, None)
 
     def _started_members(self) -> list[Task]:
         # A pack that has not started may have kept items.
@@ -294,11 +309,14 @@ class Task(Identified):
 
     def _text(self, stream: Stream, losses: list[Json]) -> str:
         if self.fields["group"]:
-            return "".join(one._member_text(stream, losses) for one in self._started_members())
+            members = self._members_with("/results/logs", {"stream": stream})
+            return "".join(one._member_text(stream, answer, losses) for one, answer in members)
         cursor = Cursor(losses=losses)
         return "".join(text_of(read_log(self._cluster, self.id, stream, False, cursor)))
 
-    def _member_text(self, stream: Stream, losses: list[Json]) -> str:
+    def _member_text(self, stream: Stream, answer: Json, losses: list[Json]) -> str:
+        if "events" in answer:
+            return "".join(text_of(pieces_of(answer["events"], losses)))
         if "pack" not in self.fields:
             return self._text(stream, losses)
         items = items_of(self._client, self.id)
