@@ -18,6 +18,7 @@ import { largeArray } from "./groups/large-array.ts";
 import { memberRate } from "./groups/member-rate.ts";
 import { movedRows } from "./groups/moved-rows.ts";
 import { packedSize } from "./groups/packed-size.ts";
+import { readResults } from "./groups/read-results.ts";
 import { sealedArray } from "./groups/sealed-array.ts";
 import { split } from "./groups/split.ts";
 import { stepScaling } from "./groups/step-scaling.ts";
@@ -73,6 +74,7 @@ await runBench([
   packedSize,
   sealedArray,
   memberRate,
+  readResults,
   dependents,
   stepScaling,
   movedRows,
