@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 
+import type { Upload } from "../../client/blobs.ts";
 import type { Client } from "../../client/client.ts";
 import { savePrivateFile } from "../../client/files/save-archive.ts";
 import { isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
@@ -36,7 +37,7 @@ export async function exportDefinitions(
   const limits = pools.length + pausedTypes.length;
   if (types.length + schedules.length + limits === 0) return undefined;
   const owners = [...types, ...schedules.map(({ task }) => task)];
-  for (const { path, sha256 } of owners.flatMap(({ uploads = [] }) => uploads)) {
+  for (const { path, sha256 } of owners.flatMap(({ uploads }) => blobsOf(uploads))) {
     assert(isSha256(sha256), `the upload ${path} has an invalid hash`);
     const place = join(directory, uploadPathOf(sha256));
     if (existsSync(place)) continue;
@@ -48,6 +49,12 @@ export async function exportDefinitions(
     join(directory, definitionsFile),
   );
   return { types: types.length, schedules: schedules.length, ...(limits > 0 && { limits }) };
+}
+
+/** The list of a directory's times is a blob too. */
+export function blobsOf(uploads: readonly Upload[] = []): readonly Upload[] {
+  const lists = new Map(uploads.flatMap(({ path, times }) => (times ? [[times, path]] : [])));
+  return [...uploads, ...Array.from(lists, ([sha256, path]) => ({ path, sha256 }))];
 }
 
 /** A caller who may export tasks but not definitions still gets the tasks. */

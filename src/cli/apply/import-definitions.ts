@@ -8,7 +8,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { Definitions } from "../../core/named/applied-type.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
-import { type DefinitionCounts, definitionsFile } from "./export-definitions.ts";
+import { blobsOf, type DefinitionCounts, definitionsFile } from "./export-definitions.ts";
 import { sendMissing } from "./requests.ts";
 
 export interface ImportedDefinitions extends DefinitionCounts {
@@ -47,7 +47,10 @@ export async function importDefinitions(
     const existing = present[kind].find(({ name }) => name === exported.name);
     try {
       if (existing !== undefined) return keep(subject, existing, exported);
-      await sendMissing(client, uploads?.map((upload) => blobOf(directory, upload)) ?? []);
+      await sendMissing(
+        client,
+        blobsOf(uploads).map((upload) => blobOf(directory, upload)),
+      );
       await save();
       counts[kind] += 1;
     } catch (error) {
@@ -66,7 +69,8 @@ export async function importDefinitions(
     await restore("types", { name, ...type }, type.uploads, save);
   }
   const limits = present ? await restoreLimits(client, definitions, present, refuse) : 0;
-  for (const { name, ...schedule } of schedules) {
+  for (const exported of schedules) {
+    const { name, ...schedule } = withPresentTimes(directory, exported);
     const save = () => client.setSchedule(name, { ...schedule, paused: true });
     await restore("schedules", { name, ...schedule }, schedule.task.uploads, save);
   }
@@ -147,4 +151,17 @@ function blobOf(directory: string, { path, sha256 }: Upload) {
     throw new BlanketError("FILE_UNKNOWN", `the export lacks its file ${path}; export again.`);
   }
   return { sha256, sizeBytes: statSync(place).size, read: () => createReadStream(place) };
+}
+
+/** An export of an earlier release names the lists of times, but lacks them. */
+function withPresentTimes(directory: string, schedule: Definitions["schedules"][number]) {
+  const isAbsent = (times: string | undefined) =>
+    times !== undefined && isSha256(times) && !existsSync(join(directory, uploadPathOf(times)));
+  const { task, name } = schedule;
+  if (!task.uploads?.some(({ times }) => isAbsent(times))) return schedule;
+  say(
+    harmless(`the export lacks the modification times of the directories of the schedule ${name}`),
+  );
+  const uploads = task.uploads.map(({ times: _times, ...upload }) => upload);
+  return { ...schedule, task: { ...task, uploads } };
 }
