@@ -151,7 +151,7 @@ def test_a_task_has_its_commit_and_the_inputs_that_were_sent(client):
         identity = ["-c", "user.name=a", "-c", "user.email=a@example.com"]
         return subprocess.check_output(["git", *identity, *words], cwd="work", text=True).strip()
 
-    Path("work/src").mkdir(parents=True, mode=0o700)
+    Path("work/src/own").mkdir(parents=True, mode=0o700)
     Path("work/src/data").write_text("sent")
     os.utime("work/src/data", (1e9, 1e9))
     git("init", "-q")
@@ -167,6 +167,6 @@ def test_a_task_has_its_commit_and_the_inputs_that_were_sent(client):
     saved = task.download_inputs("sent")
     assert (saved / "src/data").read_text() == "sent"
     assert (saved / "src/data").stat().st_mtime == 1e9
-    assert (saved / "src").stat().st_mode & 0o777 == 0o700
+    assert (saved / "src/own").stat().st_mode & 0o777 == 0o700
     with pytest.raises(ValueError, match="not empty"):
         task.download_inputs("sent")

@@ -22,10 +22,10 @@ export async function packInputs(
 ): Promise<AsyncIterable<Uint8Array>> {
   const own = inputsOf(record.decided.spec);
   const lists = own.filter(({ isList }) => isList);
-  await fetchUploads(deps, record, lists);
+  await fetchAll(deps, record, lists);
   const all = (await expandLists(deps.ports, own)).filter(({ isEnvironment }) => !isEnvironment);
   const whole = all.filter(({ slice }) => slice === undefined);
-  await fetchUploads(deps, record, whole);
+  await fetchAll(deps, record, whole);
   const uploads: FileReference[] = [];
   for (const upload of all) {
     const local = await fetchSlice(deps, upload);
@@ -33,6 +33,17 @@ export async function packInputs(
     uploads.push(local);
   }
   return deps.ports.files.packUploads(uploads);
+}
+
+/** An export has no uploads of tasks that have ended, so waiting for a node would be in vain. */
+async function fetchAll(deps: PackInputsDeps, record: TaskRecord, files: readonly FileReference[]) {
+  const { id, imported } = record;
+  await fetchUploads(deps, record, files).catch((error: unknown) => {
+    const isAway = error instanceof BlanketError && error.code === "NODE_AWAY";
+    if (!isAway || imported === undefined || imported.isRestored) throw error;
+    const message = `${id} was imported, and an export lacks the uploads of tasks that have ended; get them from the cluster that ran it.`;
+    throw new BlanketError("FILES_GONE", message, { id }, error);
+  });
 }
 
 /** A submitted file gets its own name again, and its included files go where the task has them. */

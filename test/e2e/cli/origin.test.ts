@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, readlinkSync, statSync } from "no
 import { utimesSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { createClient } from "../../../src/client/client.ts";
 import { launcher, observe } from "../../support/cli.ts";
@@ -128,4 +128,21 @@ test("--here has the commit until a retry, and its environment is no input", asy
   expect(await client.downloadInputs(id, await tempDirectory())).toEqual({ files: 0, bytes: 0 });
   await client.retryTask(id);
   expect((await client.wait(id)).commits).toBeUndefined();
+});
+
+test("an export keeps the commit, and says that it lacks the inputs", async () => {
+  const { cwd, commit, blanket, client } = await checkout();
+  writeFileSync(join(cwd, "own"), "in no schedule");
+  const first = commit();
+  const other = await startTestNode();
+  onTestFinished(() => other.dispose());
+  const { id } = await client.wait(await blanket("run", "-q", "-f", "own", "--", "true"));
+  const place = join(await tempDirectory(), "export");
+  await blanket("schedule", "add", "moved", "@yearly", "-f", "src", "--", "true");
+  await blanket("export", place);
+  await blanket("import", place, "--url", other.url);
+  const there = createClient({ url: other.url });
+  expect(await there.task(id)).toMatchObject({ commits: [{ path: "own", commit: first }] });
+  expect((await there.schedule("moved")).task.uploads).toMatchObject([{ git: { commit: first } }]);
+  await expect(there.inputsArchive(id)).rejects.toMatchObject({ code: "FILES_GONE" });
 });

@@ -138,3 +138,10 @@ test("a copy repeats all of a group, and leaves the original as it is", async ()
     code: "FIELD_INVALID",
   });
 });
+
+test("a copy repeats a gang", async () => {
+  const { job, ended, retryWith, runs } = await start(["rabbit", "otter"]);
+  const gang = await ended(await job("rank", { gang: 2 }));
+  const copy = await ended(await retryWith(gang, { isCopy: true }));
+  expect([copy.state, copy.id === gang.id, runs.length]).toEqual(["SUCCESS", false, 4]);
+});
