@@ -11,7 +11,8 @@ import type { Note } from "./variables.ts";
 export function readUses(table: StepTable, named: readonly string[], note: Note): Uses | undefined {
   if (table.uses === undefined) return undefined;
   const source = eachSourceOf(table);
-  const files: string[] = [];
+  // A member cannot work without the file that is its item.
+  const files = source?.kind === "glob" ? ["{{.BLANKET_ITEM}}"] : [];
   const variables = [
     ...named,
     ...Object.keys(table.only_if ?? {}),
