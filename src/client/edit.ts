@@ -40,6 +40,8 @@ export function editTask(
 export interface RetryChanges extends TaskChanges {
   /** Steps or members, such as `align/7`, that run again with all that depends on them. */
   readonly from?: readonly string[];
+  /** Replaces the items of an array. The path is that of an upload, as in a submission. */
+  readonly array?: { readonly each?: string; readonly uploads?: string };
   readonly dryRun?: boolean;
   /** Starts over instead of resuming from checkpoints. */
   readonly fresh?: boolean;

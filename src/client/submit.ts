@@ -62,6 +62,8 @@ export interface NewArray extends ArrayLimits {
   readonly each?: string;
   /** The path of an upload in the format of `sha256sum`. Send its blobs first. */
   readonly uploads?: string;
+  /** The path of one of the task's data sets, or a glob below it. Each file is an item. */
+  readonly data?: string;
   readonly everyNode?: boolean;
 }
 

@@ -38,6 +38,12 @@ export const gpuCardsFeature = "gpu-cards";
 /** A fraction in `gpus`. */
 export const gpuSharesFeature = "gpu-shares";
 
+/** Arrays whose members each get several items, and the key `batch` of a step. */
+export const itemBatchesFeature = "item-batches";
+
+/** A data set's files as items, and retries that compare new items with the old by content. */
+export const itemContentsFeature = "item-contents";
+
 /** Tasks that get the variables of a batch system, because they run a job script. */
 export const jobScriptsFeature = "job-scripts";
 
@@ -215,6 +221,8 @@ export const supportedFeatures: readonly string[] = [
   commitsFeature,
   sharedPortsFeature,
   manyReadsFeature,
+  itemBatchesFeature,
+  itemContentsFeature,
 ];
 
 /** Whether a node that announces these features is older than the baseline release. */

@@ -98,14 +98,15 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
     createKeyedSubmitter({ ...replication, claimKey: createClaimKey(replication) }),
   );
   lifecycle.add(createCleanupCreator(replication));
-  const editor = createEditor(running);
+  const trees = createTreeServices(running);
+  const editor = createEditor({ ...running, ...trees });
   const taskActions: TaskActions = createTaskActions({ ...running, keyedSubmitter, editor });
   const lookup = createLookup(replication);
   const creator = createCreator(running);
 
   return {
     ...replication,
-    ...createTreeServices(running),
+    ...trees,
     creator,
     cleaner,
     copies,
@@ -114,6 +115,7 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
     lookup,
     submitter: createSubmitter({
       ...running,
+      ...trees,
       keyedSubmitter,
       creator,
       lookup,

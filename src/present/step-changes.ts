@@ -8,7 +8,13 @@ export function changeLines(steps: readonly StepRetryView[]): readonly string[] 
   const changed = steps.filter(({ changes = [] }) => changes.length > 0);
   const byText = Map.groupBy(changed, ({ changes = [] }) => listOf(changes.map(changeText)));
   const lines = [...byText].map(([text, those]) => `Changed for ${namesOf(those)}: ${text}`);
-  const guessed = steps.filter(({ isPrecaution }) => isPrecaution);
+  const sharing = steps.filter(({ sharesItems }) => sharesItems);
+  if (sharing.length > 0) {
+    lines.push(
+      `Each member of ${namesOf(sharing)} gets all files, so all run again. To repeat only those whose item has changed, write uses = ["{{.BLANKET_ITEM}}"], and add the step's other files and variables.`,
+    );
+  }
+  const guessed = steps.filter(({ isPrecaution, sharesItems }) => isPrecaution && !sharesItems);
   if (guessed.length === 0) return lines;
   return [
     ...lines,

@@ -44,6 +44,7 @@ export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { page: "docs/agents.md", why: "has calls over MCP; see test/e2e/agents/guide.test.ts" },
   { page: "docs/backup.md", section: "Restore a cluster", why: "see cluster-backup.test.ts" },
   { page: "docs/backup.md", section: "Restore a data directory", why: "see node-restore.test.ts" },
+  { page: "docs/batches.md", why: "needs three nodes; see test/e2e/batch-guide.test.ts" },
   { page: "docs/cli.md", why: "test/unit/cli/command-table.test.ts parses every example" },
   { page: "docs/clusters.md", section: "Create a cluster", why: inNamespaces },
   { page: "docs/connecting.md", why: "see cluster-failover.test.ts and ssh-address.test.ts" },

@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
 import { hasCode } from "../../client/failures.ts";
+import type { UploadFile } from "../../client/multipart.ts";
 import { withFiles } from "../../client/uploads/with-uploads.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -38,6 +39,15 @@ const retryFlags = {
     kind: "switch",
     summary: "Run all of a group again as a new group, and keep the original with its results.",
   },
+  each: {
+    kind: "text",
+    value: "FILE",
+    summary: "Replace the items of an array with the lines of this file; - reads stdin.",
+  },
+  "upload-items": {
+    kind: "switch",
+    summary: "With --each, upload the local file that each line names, as `run` does.",
+  },
   fresh: { kind: "switch", summary: "Start over instead of resuming from checkpoints." },
   "dry-run": { kind: "switch", summary: "Print what would run, and change nothing." },
   wait: {
@@ -62,7 +72,7 @@ export class Retry extends Command {
     "A task from `submit ./flow.toml` keeps the file as it was sent. To use your edits to it or to its included files, pass -f flow.toml, or put the file after the id. Each edited upload needs its own -f too.",
     "--from takes the paths that `logs` prints, such as build, align/7, sub/step or an index of an array. align/failed names the members that failed under allow_failure.",
     "A task or member that did not succeed resumes from its checkpoint, if it saved one.",
-    "A retry keeps the versions of its data sets. To use the newest, pass --data NAME.",
+    "A retry keeps the versions of its data sets. To use the newest, pass --data NAME. If its files are the items, or --each gives an array new items, only the members with new or changed items run.",
     "The flags of `edit`, such as --memory, -e and -f, change the retry. --name and --label are filters here.",
     heldAdvice,
   ].join("\n\n");
@@ -109,11 +119,16 @@ export class Retry extends Command {
     const declared = async () =>
       (await import("../uploads/declared.ts")).declaredByRetried(client, fromFile.ids, changes);
     // One upload serves all tasks.
-    const tasks = await withUploads(flags, (given, options) =>
-      withFiles(client, given, { ...options, declared }, (fields) => {
-        options.end();
-        return retryAll(fromFile, flags, { ...changes, ...fields });
-      }),
+    const tasks = await withNewItems(client, flags, args.id, (items, list) =>
+      withUploads(
+        flags,
+        (given, options) =>
+          withFiles(client, given, { ...options, declared }, (fields) => {
+            options.end();
+            return retryAll(fromFile, flags, { ...changes, ...items, ...fields });
+          }),
+        list,
+      ),
     );
     fromFile.sayIfUnchanged(tasks);
     warnOfChangedSchedules(tasks);
@@ -122,6 +137,25 @@ export class Retry extends Command {
     await warnOfLeftovers(tasks[0], flags);
     await awaitEnds(client, tasks, flags);
   }
+}
+
+/** Calls `retry` with the field and the upload for `--each`, if that is given. */
+async function withNewItems<T>(
+  client: Client,
+  flags: GivenFlags<typeof retryFlags>,
+  ids: readonly string[],
+  retry: (items: Pick<RetryChanges, "array">, list: readonly UploadFile[]) => Promise<T>,
+): Promise<T> {
+  if (flags.each === undefined) {
+    refuseFlags(flags, ["upload-items"], "requires --each");
+    return retry({}, []);
+  }
+  if (flags.each === "-" && (ids.includes("-") || flags.stdin))
+    throw usage("--each - reads stdin, so nothing else can; put the items into a file.");
+  const { readEachFile, withEachFile } = await import("../groups/each-file.ts");
+  const asLines = { ...flags, "each-format": "lines" };
+  const file = await readEachFile(client, { type: "bash_task" }, flags.each, asLines);
+  return withEachFile(client, file, asLines, (array, list) => retry({ array }, [list]));
 }
 
 async function awaitEnds(

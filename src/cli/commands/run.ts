@@ -63,6 +63,7 @@ export class Run extends Command {
     "Multiple arguments are quoted, so the command receives them unchanged. A single argument runs as a shell command line and can contain pipes, && and variables. The task has the built-in type bash_task.",
     "If the command is a local script with #SBATCH, #PBS or #$ lines, they set the name, timeout, GPUs, CPUs, memory and array. Flags override them. See docs/job-scripts.md.",
     "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. In the command, {} is the item as one safely quoted word. As in GNU parallel, {.} is the item without its extension, {/} its file name, {//} its directory, {/.} its file name without the extension, and {#} its number. With a table or a matrix, {1} is the first column and {NAME} the column NAME. If {} is the whole command or script, the item runs as a command line, and comments in the list are skipped. Members also see $BLANKET_ITEM and $BLANKET_INDEX. See docs/arrays.md.",
+    "With --batch N, each member gets up to N items, and {} is one word for each. The file $BLANKET_ITEMS_FILE lists them too. See docs/batches.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
   ].join("\n\n");
   static override usage = "run -- COMMAND…";
@@ -78,6 +79,7 @@ export class Run extends Command {
     "blanket run --name nightly --cwd /srv --timeout 3h --retries 2 -- make",
     "find . -name '*.jpg' | blanket run --each - --upload-items --get thumbs -- convert {} -resize 200 small.png",
     "blanket run --each pairs.csv --dry-run -- cp {1} out/{2}",
+    "blanket run --data texts --each-data texts --batch 50 -f embed.py -- python3 embed.py {}",
     "blanket run --each jobs.txt --wait -- {}",
     "blanket run --name grid -f train.py --data cats --matrix lr=0.1,0.01 --wait -- python3 train.py {lr}",
     "blanket run --after nightly -- ./deploy.sh",
@@ -135,8 +137,12 @@ export class Run extends Command {
     const task = { ...detached, ...taskOf(await variablesToSend(client, variables, flags)) };
     const here = flags.detach ? undefined : flags.here;
     if (!flags["dry-run"]) return submitAndReport(client, task, { ...flags, here }, file);
-    const { plannedCommands, printPlanned } = await import("../groups/dry-run.ts");
-    const print = () => printPlanned(plannedCommands(words, fields, file), flags.json);
+    const { plannedCommands, plannedOnData, printPlanned } = await import("../groups/dry-run.ts");
+    const planned =
+      fields.array?.data === undefined
+        ? plannedCommands(words, fields, file)
+        : await plannedOnData(client, task, words);
+    const print = () => printPlanned(planned, flags.json);
     return jobScript === undefined ? print() : previewJob(task, flags, print);
   }
 }
@@ -206,6 +212,7 @@ async function fillIn(
   const filled = fillCommand(command, {
     header: file?.table ?? { columns: Object.keys(array.matrix ?? {}) },
     isNumeric: flags.array !== undefined,
+    isBatch: array.batch !== undefined,
     wording: "flags",
     environment,
     outputs: fields.outputs ?? [],

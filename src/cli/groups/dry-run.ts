@@ -1,4 +1,6 @@
+import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
+import { batched } from "../../core/group/batch/layout.ts";
 import {
   describeComments,
   isComment,
@@ -31,7 +33,8 @@ export function plannedCommands(
   { array, gang }: Fields,
   file?: EachFile,
 ): Planned {
-  const given = itemsOf(array, file);
+  const singles = itemsOf(array, file);
+  const given = singles && array?.batch ? batched(singles, array.batch) : singles;
   if (given === undefined) {
     return { count: array ? null : (gang ?? 1), commands: [typedLine(words)] };
   }
@@ -44,6 +47,20 @@ export function plannedCommands(
   );
   const skippedComments = given.count - items.count;
   return { count: items.count, commands, ...(skippedComments > 0 && { skippedComments }) };
+}
+
+/** Only the node knows the files of a data set. It names the first of each batch. */
+export async function plannedOnData(
+  client: Client,
+  task: NewTask,
+  words: readonly string[],
+): Promise<Planned> {
+  const { stdin: _upload, ...plain } = task;
+  const { count = null, items = [] } = (await client.previewSubmission(plain)).steps[0] ?? {};
+  const commands = items.map((item, position) =>
+    shellLineFor(words, plainItem(item), position + 1),
+  );
+  return { count, commands };
 }
 
 /** As the node will store them. */

@@ -1,4 +1,5 @@
 import type { NewArray, NewTask } from "../../client/submit.ts";
+import { batchConflict } from "../../core/group/batch/refusals.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { nameFault, variableNameOf } from "../../core/group/item-table.ts";
 import { limits } from "../../core/limits.ts";
@@ -61,6 +62,12 @@ export const groupFlags = {
     summary:
       "With --each, upload the local file that each line names to its member. An absolute or ../ path is shortened to the file's name.",
   },
+  "each-data": {
+    kind: "text",
+    value: "PATH",
+    summary:
+      "Run one member for each file of a data set that --data names, as in cats, or for those that match a glob, as in 'cats/*.jpg'.",
+  },
   "on-every-node": { kind: "switch", summary: "Run one member on each node." },
   nodes: { kind: "text", value: "N", summary: "With --gang, the number of nodes." },
   ...gangFlag,
@@ -76,6 +83,12 @@ export const groupFlags = {
     summary:
       "Run N items in each member, one after another, which is faster for short commands. auto aims at a second for each.",
   },
+  batch: {
+    kind: "text",
+    value: "N",
+    summary:
+      "Give the command of each member up to N items at once, as xargs -n does. {} becomes that many words.",
+  },
 } as const satisfies FlagTable;
 
 export type GroupFlags = GivenFlags<typeof groupFlags> & {
@@ -87,7 +100,7 @@ export type GroupFlags = GivenFlags<typeof groupFlags> & {
 
 type GroupFields = Pick<NewTask, "after" | "afterAny" | "afterFailure" | "array" | "gang">;
 
-const itemFlags = ["array", "matrix", "each", "on-every-node"] as const;
+const itemFlags = ["array", "matrix", "each", "each-data", "on-every-node"] as const;
 
 /**
  * Returns the request fields. With `--each`, `array` has only the limits, because its file has yet
@@ -103,7 +116,7 @@ export function readGroupFields(flags: GroupFlags): GroupFields {
       "requires --gang; for independent tasks, use --on-every-node or --array, and to choose a node, --tags node:NAME",
     );
   } else {
-    const others = [...itemFlags, "max-parallel", "max-failures", "pack"] as const;
+    const others = [...itemFlags, "max-parallel", "max-failures", "pack", "batch"] as const;
     refuseFlags(flags, others, "cannot be used with --gang, whose members all run at once");
   }
   const array = readArray(flags);
@@ -145,12 +158,12 @@ function readArray(flags: GroupFlags): NewArray | undefined {
   }
   if (first !== "each") refuseFlags(flags, ["upload-items", "each-format"], "requires --each");
   if (first === undefined) {
-    const why = "requires --array, --matrix, --each or --on-every-node";
-    refuseFlags(flags, ["max-parallel", "max-failures", "pack"], why);
+    const why = "requires --array, --matrix, --each, --each-data or --on-every-node";
+    refuseFlags(flags, ["max-parallel", "max-failures", "pack", "batch"], why);
     return undefined;
   }
   if (flags.each === "-") refuseFlags(flags, ["stdin"], "and --each - cannot both read stdin");
-  return { ...readItems(flags), ...readLimits(flags), ...readPack(flags) };
+  return { ...readItems(flags), ...readLimits(flags), ...readPack(flags), ...readBatch(flags) };
 }
 
 /** The format of the file of `--each`. @throws COMMAND_INVALID */
@@ -168,6 +181,7 @@ export function readEachFormat(flags: GroupFlags): ItemFormat {
 function readItems(flags: GroupFlags): NewArray {
   if (flags.array !== undefined) return readRange(flags.array, flags);
   if (flags.matrix !== undefined) return { matrix: readMatrix(flags.matrix) };
+  if (flags["each-data"] !== undefined) return { data: flags["each-data"] };
   return flags.each === undefined ? { everyNode: true } : {};
 }
 
@@ -212,6 +226,14 @@ function readPack({ pack: text }: GroupFlags): NewArray {
   const pack = /^\d+$/.test(text) ? Number(text) : text;
   if (isPackSize(pack)) return { pack };
   throw invalidFlag("--pack", text, `use ${packSizes}`);
+}
+
+function readBatch(flags: GroupFlags): NewArray {
+  if (flags.batch === undefined) return {};
+  const items = flags["on-every-node"] ? { kind: "nodes" } : undefined;
+  const conflict = batchConflict({ pack: flags.pack, items });
+  if (conflict !== undefined) throw usage(conflict);
+  return { batch: readWholeNumber("--batch", flags.batch, 1, limits.batchItemsMax) };
 }
 
 function readLimit(flag: string, text: string): number {

@@ -34,12 +34,25 @@ export function habitWarnings(
 
 /** `words` have the marks of `markColumns`. @throws COMMAND_INVALID */
 export function checkItemUse(words: readonly string[], { array }: Fields, flags: GroupFlags): void {
+  if (array?.batch === undefined) checkSingleUse(words, array?.range, flags);
+  else checkBatchUse(words);
+}
+
+function isListed(flags: GroupFlags): boolean {
+  if (flags["each-data"] !== undefined) return true;
+  return flags.each !== undefined && readEachFormat(flags) === "lines";
+}
+
+function checkSingleUse(
+  words: readonly string[],
+  range: string | undefined,
+  flags: GroupFlags,
+): void {
   const line = words.join(" ");
-  const range = array?.range;
   const language = otherLanguageOf(words[0] ?? "");
   const forms = itemFormsIn(line);
   if (range !== undefined && !language && forms.includes("{#}")) assertFromOne(range);
-  const hasLines = flags.each !== undefined && readEachFormat(flags) === "lines";
+  const hasLines = isListed(flags);
   if ((range === undefined && !hasLines) || /BLANKET_(?:ITEM|INDEX)/.test(line)) return;
   if (language && (hasLines || line.includes(emptyBracesMark))) {
     throw usage(
@@ -52,6 +65,14 @@ export function checkItemUse(words: readonly string[], { array }: Fields, flags:
   if (hasLines)
     throw usage(`${unused}. If the program reads $BLANKET_ITEM, start with env BLANKET_ITEM={}.`);
   sayWarnings([`${unused}, unless the program reads $BLANKET_ITEM itself`]);
+}
+
+/** Only a warning, because a program that is written for batches often reads their file. */
+function checkBatchUse(words: readonly string[]): void {
+  if (/BLANKET_(?:ITEMS|ROWS)/.test(words.join(" "))) return;
+  sayWarnings([
+    "the command has no {}, and the items are not appended to it; add {}, unless the program reads the file $BLANKET_ITEMS_FILE itself",
+  ]);
 }
 
 function assertFromOne(range: string): void {

@@ -146,7 +146,7 @@ function damageRows(task: TaskView): readonly Row[] {
 
 function groupRows({ id, group }: TaskView): readonly Row[] {
   if (!group) return [];
-  const { kind, maxParallel, maxFailures, gang, pack } = group;
+  const { kind, maxParallel, maxFailures, gang, pack, batch } = group;
   return [
     [gang ? "gang" : kind, `${sizeText(group)} (blanket ps --group ${shortId(id)})`],
     ...(gang?.hosts.length ? [["hosts", harmless(gang.hosts.join(","))] as const] : []),
@@ -154,6 +154,9 @@ function groupRows({ id, group }: TaskView): readonly Row[] {
     ...(maxParallel === null ? [] : [["max parallel", String(maxParallel)] as const]),
     ...(maxFailures === null ? [] : [["max failures", String(maxFailures)] as const]),
     ...(pack === undefined ? [] : [["pack", String(pack)] as const]),
+    ...(batch
+      ? [["batch", `up to ${batch.size} of ${batch.items} items in each member`] as const]
+      : []),
   ];
 }
 

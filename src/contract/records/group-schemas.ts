@@ -40,11 +40,14 @@ const arrayLimits = {
   maxParallel: Type.Optional(count),
   maxFailures: Type.Optional(count),
   pack: Type.Optional(Type.Union([count, Type.Literal("auto")])),
+  batch: Type.Optional(count),
 };
 
 const array = Type.Object({
   ...arrayLimits,
   total: count,
+  itemCount: Type.Optional(count),
+  ignoresIndex: Type.Optional(Type.Literal(true)),
   isGang: Type.Optional(Type.Literal(true)),
   items: Type.Union([
     range,
@@ -55,6 +58,11 @@ const array = Type.Object({
       format: Type.Union([Type.Literal("lines"), Type.Literal("table")]),
     }),
     Type.Object({ kind: Type.Literal("uploads") }),
+    Type.Object({
+      kind: Type.Literal("data"),
+      files: text,
+      listed: Type.Optional(Type.Object({ sha256: text, path: text, others: text })),
+    }),
     Type.Object({ kind: Type.Literal("nodes"), names: texts }),
   ]),
 });
@@ -83,6 +91,7 @@ const member = Type.Object({
   pack: Type.Optional(
     Type.Object({ position: count, items: text, failuresMax: Type.Optional(count) }),
   ),
+  batch: Type.Optional(count),
 });
 
 const launch = Type.Object({
@@ -164,6 +173,16 @@ const gangTry = Type.Object({
   ),
 });
 
+const redone = listOf(Type.Immutable(Type.Tuple([count, count, count])));
+
+const shelved = Type.Object({
+  since: count,
+  redone: Type.Optional(redone),
+  succeeded: count,
+  source: Type.Optional(taskId),
+  batch: Type.Optional(count),
+});
+
 const progress = Type.Object({
   round: count,
   plannedRound: Type.Optional(count),
@@ -171,9 +190,8 @@ const progress = Type.Object({
   launchedAt: milliseconds,
   steps: text,
   since: Type.Optional(listOf(count)),
-  redone: Type.Optional(
-    Type.Record(text, listOf(Type.Immutable(Type.Tuple([count, count, count])))),
-  ),
+  redone: Type.Optional(Type.Record(text, redone)),
+  shelved: Type.Optional(Type.Record(text, shelved)),
   renumberings: Type.Optional(fileReference),
   inner: Type.Optional(Type.Record(text, listOf(Type.Immutable(Type.Tuple([taskId, text]))))),
   earlier: Type.Optional(listOf(taskId)),

@@ -1,7 +1,9 @@
 // The fields of a submission that make it a dependent or an array.
 
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { batchConflict } from "../../core/group/batch/refusals.ts";
 import { inlineItems, paddingMistake, parseRanges } from "../../core/group/inline-items.ts";
+import type { NewItems } from "../../core/group/view.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { dependencyFields } from "../../core/input/task-list.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
@@ -52,7 +54,7 @@ function checkReference(field: AfterField, task: string): void {
   throw invalid(field, `${field} contains ${quoted(task)}; give a task's id, name or key.`);
 }
 
-const sources = ["range", "matrix", "items", "each", "uploads", "everyNode"] as const;
+const sources = ["range", "matrix", "items", "each", "uploads", "data", "everyNode"] as const;
 const limitNames = ["maxParallel", "maxFailures"] as const;
 
 /**
@@ -66,11 +68,31 @@ export function parseArray(given: unknown, environment: Environment): ArrayReque
   const [source, second] = sources.filter((name) => names.includes(name) && given[name] !== false);
   if (source === undefined) throw refused(`array has no items; set one of ${sources.join(", ")}.`);
   if (second !== undefined) throw refused(`array has both ${source} and ${second}; keep one.`);
-  return {
+  const array = {
     items: parseItems(source, given[source], environment),
     ...parseLimits(given),
     ...parsePack(given["pack"] ?? undefined),
+    ...parseBatch(given["batch"] ?? undefined),
   };
+  const conflict = array.batch === undefined ? undefined : batchConflict(array);
+  if (conflict !== undefined) throw refused(conflict);
+  return array;
+}
+
+/** The field `array` of a retry. @throws FIELD_INVALID */
+export function parseNewItems(given: {
+  readonly each?: string;
+  readonly uploads?: string;
+}): NewItems {
+  const { items } = parseArray(given, {});
+  if ("path" in items) return items;
+  throw refused("the array of a retry takes only each or uploads.");
+}
+
+function parseBatch(batch: unknown): ArrayLimits {
+  if (batch === undefined) return {};
+  if (isCount(batch) && batch <= limits.batchItemsMax) return { batch };
+  throw refused(`array.batch must be an integer from 1 to ${limits.batchItemsMax}.`);
 }
 
 function parsePack(pack: unknown): ArrayLimits {
@@ -80,7 +102,7 @@ function parsePack(pack: unknown): ArrayLimits {
 }
 
 function assertKnown(names: readonly string[]): void {
-  const known: readonly string[] = [...sources, ...limitNames, "pack"];
+  const known: readonly string[] = [...sources, ...limitNames, "pack", "batch"];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown === undefined) return;
   const close = didYouMean(unknown, known);
@@ -124,6 +146,9 @@ function parseItems(
         return { kind: source === "each" ? "file" : "uploads", path: value };
       }
       throw refused(`array.${source} must be the path of one of the task's uploads.`);
+    case "data":
+      if (typeof value === "string" && value !== "") return { kind: "data", files: value };
+      throw refused('array.data must name one of the task\'s data sets, as in "cats/*.jpg".');
     case "everyNode":
       if (value === true) return { kind: "nodes" };
       throw refused("array.everyNode must be true or false.");

@@ -144,6 +144,17 @@ export const RetryFields = Type.Object({
       examples: [["build"]],
     }),
   ),
+  array: Type.Optional(
+    Type.Object(
+      { each: Type.Optional(Type.String()), uploads: Type.Optional(Type.String()) },
+      {
+        additionalProperties: false,
+        description:
+          "Replaces the items of an array. Set one field, as in a submission. Members whose items are unchanged are kept.",
+        examples: [{ uploads: "images.sha256" }],
+      },
+    ),
+  ),
   dryRun: Type.Optional(Type.Boolean({ description: "Only return what the retry would do." })),
   ...retryTask.query.properties,
 });

@@ -41,6 +41,15 @@ export const groupProperties = {
         maxParallel: maybeInteger("How many members may run at once."),
         maxFailures: maybeInteger("After how many failures no further member starts."),
         pack,
+        batch: Type.Optional(
+          Type.Object(
+            {
+              size: count("The most items that a member gets."),
+              items: count("The items of all members."),
+            },
+            { description: "Set if each member gets several items. Counts are by member." },
+          ),
+        ),
         columns: Type.Optional(
           Type.Array(Type.String(), {
             description: "The variables that tell apart members with the same `item`.",
@@ -89,7 +98,9 @@ export const groupProperties = {
   parent: maybeText("The group, if this task is one of its members."),
   step: maybeText("For a member of a workflow run: its step."),
   index: maybeInteger("For a member of an array: its `BLANKET_INDEX`, or where a retry moved it."),
-  item: maybeText("For a member of an array: its `BLANKET_ITEM`, or `pack of N`."),
+  item: maybeText(
+    "For a member of an array: its `BLANKET_ITEM`, `pack of N`, or in a batch `FIRST and N more`.",
+  ),
   pack: Type.Optional(
     Type.Object(
       {
@@ -150,15 +161,26 @@ const ArrayBody = Type.Object(
       "The path of an upload in the format of `sha256sum`. Each member gets one of the blobs that it lists.",
       "images.sha256",
     ),
+    data: optionalText(
+      "The path of one of the task's data sets, or a glob below it. Each file is an item.",
+      "cats/*.jpg",
+    ),
     everyNode: Type.Optional(Type.Boolean({ description: "One member on each eligible node." })),
     maxParallel: limit("How many members may run at once."),
     maxFailures: limit("After how many failures no further member starts."),
     pack,
+    batch: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        maximum: limits.batchItemsMax,
+        description: "How many items the command of each member gets at once.",
+      }),
+    ),
   },
   {
     additionalProperties: false,
     description:
-      "Makes the task a group with one member for each item. Set exactly one of `range`, `matrix`, `items`, `each`, `uploads` and `everyNode`.",
+      "Makes the task a group with one member for each item. Set exactly one of `range`, `matrix`, `items`, `each`, `uploads`, `data` and `everyNode`.",
     examples: [{ range: "1-1000", maxParallel: 20 }],
   },
 );
@@ -284,6 +306,11 @@ export const StepRetry = Type.Object(
     ),
     isPrecaution: Type.Optional(
       Type.Boolean({ description: "It has no `uses`, and names none of `changes`." }),
+    ),
+    sharesItems: Type.Optional(
+      Type.Literal(true, {
+        description: "Its items are files, and without `uses` each member gets all of them.",
+      }),
     ),
   },
   { title: "StepRetry" },

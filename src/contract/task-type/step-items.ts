@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { batchConflict } from "../../core/group/batch/refusals.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
 import { outputPatternProblem } from "../../core/input/output-patterns.ts";
 import { quoted } from "../../core/input/text.ts";
@@ -19,7 +20,7 @@ export function isArrayStep(table: StepTable): boolean {
 /** The source of items that `each` names, if it is a table with keys that go together. */
 export function eachSourceOf({ each }: StepTable): StepItems<string> | undefined {
   if (each === undefined || Array.isArray(each)) return undefined;
-  const { step = "", follow = "", variable = "" } = each;
+  const { step = "", follow = "", variable = "", data = "" } = each;
   const [file = "", files = ""] = [each.file, each.files].map((path) =>
     path?.replace(/^(?:\.\/+)+/, ""),
   );
@@ -29,6 +30,7 @@ export function eachSourceOf({ each }: StepTable): StepItems<string> | undefined
     follow: { kind: "follow", step: follow },
     file: { kind: "sheet", file },
     files: { kind: "glob", files },
+    data: { kind: "data", files: data },
     variable: { kind: "variable", name: variable },
   };
   return forms[Object.keys(each).toSorted().join()];
@@ -44,18 +46,19 @@ export function itemsStepOf(table: StepTable): string | undefined {
 export function readArray(
   table: StepTable,
   note: Note,
-): Pick<Step, "items" | "itemName" | "maxParallel" | "maxFailures" | "pack"> {
+): Pick<Step, "items" | "itemName" | "maxParallel" | "maxFailures" | "pack" | "batch"> {
   const [key, second] = itemKeys.filter((each) => table[each] !== undefined);
   if (key === undefined) {
-    for (const limit of ["as", "max_parallel", "max_failures", "pack"] as const) {
+    for (const limit of ["as", "max_parallel", "max_failures", "pack", "batch"] as const) {
       if (table[limit] === undefined) continue;
       note(limit, `${limit} applies only to an array: add each, matrix or array, or remove it.`);
     }
     return {};
   }
   if (second !== undefined) note(second, `${second} cannot be combined with ${key}: remove one.`);
-  const { max_parallel: maxParallel, max_failures: maxFailures, pack } = table;
+  const { max_parallel: maxParallel, max_failures: maxFailures, pack, batch } = table;
   if (pack !== undefined && !isPackSize(pack)) note("pack", `pack must be ${packSizes}.`);
+  if (batch !== undefined) checkBatch(table, note);
   try {
     return {
       items: readItems(table, note),
@@ -63,12 +66,22 @@ export function readArray(
       ...(maxParallel !== undefined && { maxParallel }),
       ...(maxFailures !== undefined && { maxFailures }),
       ...(isPackSize(pack) && { pack }),
+      ...(batch !== undefined && { batch }),
     };
   } catch (error) {
     if (!(error instanceof BlanketError)) throw error;
     note(key, error.message);
     return {};
   }
+}
+
+function checkBatch(table: StepTable, note: Note): void {
+  const source = eachSourceOf(table);
+  const conflict =
+    source?.kind === "follow"
+      ? `a follower gets the batches of the step that it follows: set batch in ${source.step} instead.`
+      : batchConflict({ pack: table.pack, itemName: table.as });
+  if (conflict !== undefined) note("batch", conflict);
 }
 
 /** Reads the key that makes a step a gang. */
@@ -99,7 +112,8 @@ function readItems(table: StepTable, note: Note): NonNullable<Step["items"]> {
 function checkSource(source: StepItems<string>, note: Note): StepItems<string> {
   if (source.kind === "variable") checkOwnName("each.variable", source.name, note);
   if (source.kind === "variable" || source.kind === "follow") return source;
-  const [key, path] = "file" in source ? ["each.file", source.file] : ["each.files", source.files];
+  const globKey = source.kind === "data" ? "each.data" : "each.files";
+  const [key, path] = "file" in source ? ["each.file", source.file] : [globKey, source.files];
   // The name of an upload may come from a variable.
   const fixed = "step" in source ? path : path.replaceAll(/\{\{[^{}]*\}\}/g, "x");
   const isGlob = "file" in source && /[*?[\]{}]|\/$|^\.$/.test(fixed);

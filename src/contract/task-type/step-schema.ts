@@ -24,13 +24,13 @@ const count = (description: string) =>
 
 /** `step-items.ts` checks which of these keys go together. */
 export type EachTable = Readonly<
-  Partial<Record<"step" | "file" | "files" | "follow" | "variable", string>>
+  Partial<Record<"step" | "file" | "files" | "follow" | "variable" | "data", string>>
 >;
 
 const word = (description: string) => ({ type: "string", description });
 
 export const eachForms =
-  'a list such as ["a", "b"], { file = "samples.csv" }, { files = "data/*.fq" }, { variable = "HOSTS" }, { step = "list", file = "items.txt" }, { step = "split", files = "parts/*" } or { follow = "align" }';
+  'a list such as ["a", "b"], { file = "samples.csv" }, { files = "data/*.fq" }, { data = "cats" }, { variable = "HOSTS" }, { step = "list", file = "items.txt" }, { step = "split", files = "parts/*" } or { follow = "align" }';
 
 /** The schema of a `[steps.NAME]` table. @see docs/task-type-keys.md#steps */
 export const stepSchema = Type.Object(
@@ -54,6 +54,7 @@ export const stepSchema = Type.Object(
           file: word("A file with one item on each line, or a table."),
           files: word("A glob. Each match is an item."),
           follow: word("A step whose items this step takes over, one by one."),
+          data: word("One of the step's data sets, or a glob below it. Each file is an item."),
           variable: word("A variable that lists the items."),
         },
         additionalProperties: false,
@@ -74,6 +75,13 @@ export const stepSchema = Type.Object(
       Type.Unsafe<number | string>({
         type: ["integer", "string"],
         description: `The items that each member runs: ${packSizes}.`,
+      }),
+    ),
+    batch: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        maximum: limits.batchItemsMax,
+        description: "The items that the command of each member gets at once.",
       }),
     ),
     gang: Type.Optional(

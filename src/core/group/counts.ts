@@ -34,8 +34,13 @@ export function groupView(spec: TaskSpec, isOver: boolean, seen: StateOf): Group
 }
 
 function limitsView({ array }: TaskSpec) {
-  const { maxParallel = null, maxFailures = null, pack } = array ?? {};
-  return { maxParallel, maxFailures, ...(pack !== undefined && { pack }) };
+  const { maxParallel = null, maxFailures = null, pack, batch, itemCount = 0 } = array ?? {};
+  return {
+    maxParallel,
+    maxFailures,
+    ...(pack !== undefined && { pack }),
+    ...(batch !== undefined && { batch: { size: batch, items: itemCount } }),
+  };
 }
 
 function dataView({ workflow }: TaskSpec): Pick<GroupView, "data"> {

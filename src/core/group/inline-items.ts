@@ -55,8 +55,9 @@ export function inlineItems(source: InlineItems): Items {
 
 /** The `indexAt` of an array step, which does not need its items to be read. */
 export function indexesOf(plan: Plan, step: PlanStep): Items["indexAt"] {
-  const { items } = plan[step.follows?.at(-1) ?? -1] ?? step;
-  return items?.kind === "range" ? rangeItems(items.ranges).indexAt : (position) => position + 1;
+  const { items, batch } = plan[step.follows?.at(-1) ?? -1] ?? step;
+  const isNumber = items?.kind === "range" && batch === undefined;
+  return isNumber ? rangeItems(items.ranges).indexAt : (position) => position + 1;
 }
 
 export function plainItem(text: string): Item {

@@ -9,6 +9,10 @@ export interface Item {
   readonly variables: Environment;
   /** An upload for this member alone. */
   readonly file?: FileReference;
+  /** Equal for equal files, if the item names some that `file` does not identify. */
+  readonly content?: string;
+  /** Set if the member gets several items. `text` is that of the first. */
+  readonly batch?: readonly Item[];
   /** The name of the only node that may run the member. */
   readonly node?: string;
 }

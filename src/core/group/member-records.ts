@@ -1,7 +1,7 @@
 import { sameData } from "../compare.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { assert } from "../errors.ts";
-import { packsFeature, preciseRetriesFeature } from "../features.ts";
+import { itemBatchesFeature, packsFeature, preciseRetriesFeature } from "../features.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
 import { hasPinnedPlan } from "../older-data/unpinned-run.ts";
 import { firstRecord, type TaskRecord } from "../record/record.ts";
@@ -106,7 +106,12 @@ function memberSpec(
     member: membership(group, step, place),
   };
   const requires = step.spec.requires ?? [];
-  const features = [...requires, "groups", ...featuresOfFiles(files)];
+  const features = [
+    ...requires,
+    "groups",
+    ...featuresOfFiles(files),
+    ...(place?.item.batch ? [itemBatchesFeature] : []),
+  ];
   return withRightsOf(spec, withRequirements(member, features));
 }
 
@@ -232,6 +237,7 @@ function membership({ id, decided }: TaskRecord, step: PlanStep, place?: Place):
     round: decided.spec.progress?.round ?? 0,
     ...(step.name !== "" && { step: step.name }),
     ...(place && { index: place.index, item: place.item.text }),
+    ...(place?.item.batch && { batch: place.item.batch.length }),
     ...(step.maxParallel !== undefined && { isLimited: true }),
     ...(gang && { gang: { size: gang.members.length, number: gang.number } }),
   };

@@ -2,12 +2,15 @@
 
 import { canonicalText } from "../canonical.ts";
 import { sameData } from "../compare.ts";
-import type { Items } from "./items.ts";
+import type { Item, Items } from "./items.ts";
 
 export type IndexRange = readonly [first: number, last: number];
 
 /** The items from `first` to `last` now have an index that is larger by `offset`. */
 export type Move = readonly [first: number, last: number, offset: number];
+
+/** For each batch, the positions of its items. */
+export type Layout = readonly (readonly number[])[];
 
 /** What became of an array's members. Both lists ascend, and have the indexes before the change. */
 export interface ItemChange {
@@ -15,6 +18,8 @@ export interface ItemChange {
   readonly ranges: readonly IndexRange[];
   /** Absent if no item has moved. Otherwise, a member that it leaves out has no index any more. */
   readonly moves?: readonly Move[];
+  /** The batches after the change, in an array that has its own `batch`. */
+  readonly layout?: Layout;
 }
 
 /** A change that applies to the members of all rounds before `round`. */
@@ -58,17 +63,18 @@ function matchMoved(before: Items, after: Items, targets: (number | undefined)[]
   const free = new Map<string, number[]>();
   for (let position = after.count - 1; position >= 0; position -= 1) {
     if (taken.has(after.indexAt(position))) continue;
-    const key = keyOf(after, position);
+    const key = itemKey(after.at(position));
     const indexes = free.get(key) ?? [];
     indexes.push(after.indexAt(position));
     free.set(key, indexes);
   }
   for (const position of targets.keys())
-    targets[position] ??= free.get(keyOf(before, position))?.pop();
+    targets[position] ??= free.get(itemKey(before.at(position)))?.pop();
 }
 
-function keyOf(items: Items, position: number): string {
-  return canonicalText({ ...items.at(position) });
+/** Equal for the items that a retry takes for the same. */
+export function itemKey({ batch, ...item }: Item): string {
+  return canonicalText({ ...item, batch: batch?.map(itemKey) });
 }
 
 function addMove(moves: Move[], index: number, offset: number): void {

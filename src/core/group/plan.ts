@@ -40,6 +40,8 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly ignoresIndex?: true;
   /** If its items are a table, the first row must have one of these names. */
   readonly headerNames?: readonly string[];
+  /** In a batch: the variables that its command reads, which no column can set. */
+  readonly variablesRead?: readonly string[];
   /** Oldest first. They belong to one run, so they are added when the plan is read. */
   readonly renumberings?: readonly Renumbering[];
 }
@@ -51,7 +53,8 @@ export interface PlanStep extends ArrayLimits, StepControls {
 export type Plan = readonly PlanStep[];
 
 /** An array is a plan of one step, whose members are copies of the group. */
-export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: ArraySpec): Plan {
+export function arrayPlan(group: TaskSpec, stored: ArraySpec): Plan {
+  const { total: _total, itemCount: _itemCount, isGang, ...array } = stored;
   const { type, priority, onLost, retry, retention, submittedBy, workflow, requires } = group;
   const spec = {
     ...pickUserFields(group, memberFields),

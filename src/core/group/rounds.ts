@@ -5,6 +5,7 @@ import {
   type InnerPath,
   type Progress,
   type Redone,
+  type Shelved,
   stepCodes,
   type Tally,
 } from "../spec/progress.ts";
@@ -28,9 +29,11 @@ export interface StepChange {
   /** Set if `redo` comes from a path of `retry --from`, in this step or one that it follows. */
   readonly why?: "requested" | "stale";
   readonly inner?: readonly InnerPath[];
+  /** Set if its members are compared with its new items once those are known. */
+  readonly shelved?: Shelved;
   /** The positions of its members that failed. */
   readonly later?: readonly number[];
-  readonly reasons?: Pick<StepRetryView, "changes" | "isPrecaution"> | undefined;
+  readonly reasons?: Pick<StepRetryView, "changes" | "isPrecaution" | "sharesItems"> | undefined;
 }
 
 export interface Redo extends ItemChange {
@@ -100,6 +103,9 @@ export function plannedProgress(
   }
   const optional = {
     earlier,
+    shelved: Object.fromEntries(
+      changes.flatMap(({ shelved }, number) => (shelved ? [[number, shelved] as const] : [])),
+    ),
     approvals: carried((was, change) => !isRerun(change) && progress.approvals?.[was]),
     problems: carried((was, change) => !isRerun(change) && progress.problems?.[was]),
     inner: carried((was, { inner = [] }) => {

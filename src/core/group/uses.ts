@@ -4,6 +4,7 @@ import { didYouMean } from "../did-you-mean.ts";
 import { BlanketError } from "../errors.ts";
 import { outputMatcher } from "../output/select.ts";
 import type { FileReference, Slice } from "../spec/file-reference.ts";
+import type { Environment } from "../task-type/environment.ts";
 import { placeholdersIn, type Uses } from "../task-type/step-controls.ts";
 
 /** A single upload or included file, or an entry of a tree. */
@@ -48,7 +49,11 @@ export function filesAt({ below }: FileIndex, pattern: string): readonly RunFile
 }
 
 /** Like `filesAt`, for a step or for the member with `item`. @throws FILE_UNKNOWN */
-export function requireFiles(index: FileIndex, path: string, item?: string): readonly RunFile[] {
+export function requireFiles(
+  index: FileIndex,
+  path: string,
+  { item, variables }: { readonly item?: string | undefined; readonly variables: Environment },
+): readonly RunFile[] {
   const files = filesAt(index, path);
   if (files.length > 0 || path === ".") return files;
   const known = [...index.below.keys(), ...index.sources.map((source) => source.path)];
@@ -56,13 +61,21 @@ export function requireFiles(index: FileIndex, path: string, item?: string): rea
   // A name that is merely similar would be another member's file.
   const similar = item === undefined ? didYouMean(path, known) : undefined;
   const close = known.find((other) => `/${other}`.endsWith(name)) ?? similar;
+  const meant = Object.hasOwn(variables, path)
+    ? `the variable, which is written "$${path}"`
+    : close;
   const advice =
-    close === undefined
+    meant === undefined
       ? "upload it with -f, or remove it: inputs/ and shared storage need no entry."
-      : `did you mean ${close}?`;
+      : `did you mean ${meant}?`;
   const owner = item === undefined || item === path ? "" : ` for the item ${item}`;
   const message = `uses names ${path}${owner}, which is neither an upload nor an included file; ${advice}`;
   throw new BlanketError("FILE_UNKNOWN", message, { path });
+}
+
+/** Equal for equal files with equal paths, in whatever order and with whatever times. */
+export function contentOf(files: readonly RunFile[]): string {
+  return JSON.stringify(files.map(({ path, content }) => `${content} ${path}`).toSorted());
 }
 
 /** The paths that are the same for the whole step, and those that each member fills in. */

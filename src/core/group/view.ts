@@ -39,9 +39,13 @@ export interface StepView {
   readonly attempts: readonly { readonly startedAt: string; readonly finishedAt: string | null }[];
 }
 
+/** An upload of a retry that replaces the items of an array, as in `ArrayRequest`. */
+export type NewItems = { readonly kind: "file" | "uploads"; readonly path: string };
+
 /** How a retry differs from the task that it repeats. */
 export interface RetryOptions extends Changer {
   readonly edit?: TaskEdit;
+  readonly items?: NewItems | undefined;
   /** Steps or members, such as `align/7`, that run again with all that depends on them. */
   readonly from?: readonly string[];
   /** Checkpoints are not passed on. */
@@ -85,6 +89,8 @@ export interface StepRetryView {
   readonly changes?: readonly InputChange[];
   /** Set with `changes`. True if it has no `uses`, and names none of them. */
   readonly isPrecaution?: boolean;
+  /** Set if its items are files of the run, and it has no `uses` to keep them apart. */
+  readonly sharesItems?: true;
 }
 
 /** `unknown` has no name: an earlier version is gone, or only its digest was stored. */

@@ -89,6 +89,8 @@ export const workLimits = {
   itemsBytesMax: 64 * 1024 * 1024,
   /** One item, or one row of a table. It becomes part of its member's spec. */
   itemBytesMax: 16 * 1024,
+  /** Items of one batch. As arguments, 10,000 paths fit into the usual 2 MiB of a command. */
+  batchItemsMax: 10_000,
   /** Files that an array hands out, one to each member. Each is a synced write on two nodes. */
   uploadedItemsMax: 10_000,
   /** Steps of a workflow. Each change of a run rewrites one character for each. */

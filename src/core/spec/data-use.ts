@@ -104,9 +104,17 @@ export function isUseOf(use: DataUse, named: DataUse): boolean {
   return named.version === undefined ? use.chosenBy === "newest" : use.version === named.version;
 }
 
-/** All that a command can notice of its data. Versions with equal files do not differ in it. */
-export function dataContents(uses: readonly DataUse[] | undefined): readonly string[] | undefined {
-  return uses?.map(({ path, tree }) => `${path}:${tree}`).toSorted();
+/**
+ * All that a command can notice of its data. Versions with equal files do not differ in it. If the
+ * files of one are `listed` as items, only its others count, because a retry compares each item.
+ */
+export function dataContents(
+  uses: readonly DataUse[] | undefined,
+  listed?: { readonly path: string; readonly others: string },
+): readonly string[] | undefined {
+  return uses
+    ?.map(({ path, tree }) => `${path}:${path === listed?.path ? listed.others : tree}`)
+    .toSorted();
 }
 
 export function referenceText({ name, version }: DataReference): string {

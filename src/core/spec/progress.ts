@@ -39,6 +39,8 @@ export type Membership = {
   readonly gang?: { readonly size: number; readonly number: number };
   /** Set if it runs several items. `index` is that of the first, and `item` is absent. */
   readonly pack?: Pack;
+  /** Set if its command gets several items: their number. `item` is the first. */
+  readonly batch?: number;
 };
 
 /** The counts of an array, or of a step that is one. */
@@ -127,6 +129,17 @@ export type GroupOutbox = {
   readonly launches: readonly Launch[];
 };
 
+/** What counted in a step before a retry made it stale. It may count again once the step is due. */
+export type Shelved = {
+  readonly since: number;
+  readonly redone?: readonly Redone[];
+  readonly succeeded: number;
+  /** The task whose outputs had the items. Absent in a step that follows another. */
+  readonly source?: TaskId;
+  /** The size of its batches. */
+  readonly batch?: number;
+};
+
 export type Progress = {
   /** The number of retries of the group that this state reflects. */
   readonly round: number;
@@ -144,6 +157,8 @@ export type Progress = {
   readonly redone?: Readonly<Record<string, readonly Redone[]>>;
   /** A blob with the `Renumbering`s of each step, by name. They all come after its `redone`. */
   readonly renumberings?: FileReference;
+  /** By step number, for arrays whose new items are not known until a step above has run. */
+  readonly shelved?: Readonly<Record<string, Shelved>>;
   /** By step number: what `retry --from` has named inside the step's nested runs. */
   readonly inner?: Readonly<Record<string, readonly InnerPath[]>>;
   /** The runs that this nested run continues, oldest first. Their members count as its own. */

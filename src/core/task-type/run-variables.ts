@@ -1,3 +1,4 @@
+import { itemsLabel } from "../spec/batch.ts";
 import { secretNamesOf } from "../spec/file-reference.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import {
@@ -68,6 +69,15 @@ export function maskVariables(spec: RunSpec, { defaults, given }: RunVariables):
   return maskDerived({ ...defaults, ...given }, (spec.step ?? spec.member?.step) !== undefined);
 }
 
+/** A member's items as views show them. `shown` is from `maskVariables`. */
+export function shownItem(spec: RunSpec, shown: Masked): string | null {
+  const { item, batch } = spec.member ?? {};
+  if (item === undefined) return null;
+  if (batch === undefined) return shown.variables["BLANKET_ITEM"] ?? item;
+  const { variables } = maskDerived({ ...recordedVariables(spec), BLANKET_ITEM: item }, true);
+  return itemsLabel(shown.text(variables["BLANKET_ITEM"] ?? item), batch);
+}
+
 /** The variables of an attempt that its record has. `defaults` are those of its type. */
 export function recordedVariables(spec: RunSpec, defaults: Environment = {}): Environment {
   return { ...defaults, ...runVariables(undefined, spec).given };
@@ -94,7 +104,7 @@ export function memberVariables({ member, step: ownStep }: RunSpec): Environment
   return {
     ...(member && { BLANKET_GROUP: member.group }),
     ...(step !== undefined && { BLANKET_STEP: step }),
-    ...(member?.item !== undefined && { BLANKET_ITEM: member.item }),
+    ...(member?.item !== undefined && member.batch === undefined && { BLANKET_ITEM: member.item }),
     ...(member?.index !== undefined && { BLANKET_INDEX: String(member.index) }),
     ...(member?.gang && {
       BLANKET_RANK: String(member.index),

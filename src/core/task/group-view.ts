@@ -24,6 +24,8 @@ export interface GroupView extends GroupCounts {
   readonly maxFailures: number | null;
   /** Set if the array is packed. Its counts are still by item. */
   readonly pack?: PackSize;
+  /** Set if each member gets up to `size` of the `items`. Its counts are by member. */
+  readonly batch?: { readonly size: number; readonly items: number };
   /** The variables that tell apart members with the same item, in any of its arrays. */
   readonly columns?: readonly string[];
   /** The data sets of all steps of a workflow, each as `NAME@VERSION[:PATH]`. */

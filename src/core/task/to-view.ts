@@ -22,7 +22,7 @@ import { boundedTimeout, limitReached, timeoutMaxOn } from "../spec/timeout-max.
 import { userFieldsView } from "../spec/user-fields.ts";
 import { maskHidden, maskResult } from "../task-type/hidden-values.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
-import { maskVariables, recordedVariables } from "../task-type/run-variables.ts";
+import { maskVariables, shownItem, recordedVariables } from "../task-type/run-variables.ts";
 import { causeOf } from "./cause-of.ts";
 import { commitsField } from "./commits.ts";
 import { deletionsField } from "./deletions.ts";
@@ -222,7 +222,7 @@ function groupFields({ decided: { spec } }: TaskRecord, context: ViewFacts, show
     parent: member?.group ?? null,
     step: member?.step ?? null,
     index: member?.index ?? null,
-    item: member?.item === undefined ? null : (shown.variables["BLANKET_ITEM"] ?? member.item),
+    item: shownItem(spec, shown),
     after: after.map(({ id, on, name, ended }) => ({ id, on, name, ended: ended !== undefined })),
   };
 }

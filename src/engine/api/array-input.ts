@@ -5,6 +5,7 @@ import {
   readStoredItems,
   type Checksum,
 } from "../../core/group/item-file.ts";
+import type { RetryOptions } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
 import type { ArrayRequest, Axis } from "../../core/spec/array.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
@@ -42,6 +43,11 @@ export async function arrayUploads(
   const { path } = array.items;
   const listed = readChecksums(await readUpload(ports, files, path), path);
   return listed.map((file) => ({ ...file, path: file.path.replace(/^(\.\/)+/, "") }));
+}
+
+/** The files that a retry hands out as new items. @throws FIELD_INVALID */
+export function retryUploads(ports: EnginePorts, { items, edit }: RetryOptions) {
+  return arrayUploads(ports, { ...(items && { array: { items } }), files: edit?.files ?? [] });
 }
 
 /** The same variables and files for an array that exists. @throws NODE_AWAY */

@@ -326,7 +326,10 @@ async function revisedCopy(
   const copied = withEditor(await deps.submitter.copyOf(found, submittedBy), options.editor);
   const kept = withStayOfRetry(copied, await isUnattendedTask(deps.replica, options.task));
   const plain = { ...kept, ...(inherits && { inherits }) };
-  const revised = underRights(await revisedSpec(deps, found, plain, edit), options.rights);
+  const revised = underRights(
+    await revisedSpec(deps, found, plain, edit, options.items),
+    options.rights,
+  );
   assertNotInteractive(deps, found, revised);
   assertSpecSize(revised);
   if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);

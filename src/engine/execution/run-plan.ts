@@ -19,6 +19,7 @@ import { portVariables } from "../../core/resources/ports.ts";
 import { asCallersChoice, keyRefusal, pluginRefusal } from "../../core/rights/file-rights.ts";
 import { startsWithWrapper } from "../../core/schedule/cron-wrapper.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
+import { batchVariables, itemsArrayCode } from "../../core/spec/batch.ts";
 import { checkpointFiles } from "../../core/spec/checkpoint.ts";
 import { dataVariable } from "../../core/spec/data-use.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
@@ -279,7 +280,8 @@ function scriptFor(type: TaskType, spec: TaskSpec, variables: Environment): Scri
     type.executor === "bash" && !isCron
       ? withChecks(plain, variables, type.isStrictShell !== undefined)
       : { command: plain, variables: {} };
-  return { ...script, command: withStrictShell(script.command, isStrict) };
+  const items = posixShellOf(type.executor) === "bash" ? itemsArrayCode(text) : "";
+  return { ...script, command: items + withStrictShell(script.command, isStrict) };
 }
 
 function blanketVariables(
@@ -304,6 +306,7 @@ function blanketVariables(
     // An external worker has its own directory, and uploads the file from there.
     BLANKET_OUTPUT: run.traits.usesDirectory ? `${directory}/${resultFileName}` : resultFileName,
     ...(record.checkpoint && { BLANKET_CHECKPOINT: record.checkpoint.text }),
+    ...batchVariables(record.decided.spec, run.traits.usesDirectory ? directory : "."),
     ...cpuVariables(record.decided.spec.resources),
     ...failedDirectory(deps, run),
     ...scheduleVariables(record.decided.spec),

@@ -147,7 +147,7 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const asked = { ...timeless, ...(inherits && { inherits }), ...fresh };
   // Members do not inherit types alone, and storing them would make this a retry with changes.
   const rights = isLimited(options.rights) ? options.rights : undefined;
-  const revised = underRights(await revisedSpec(deps, group, asked, edit), rights);
+  const revised = underRights(await revisedSpec(deps, group, asked, edit, options.items), rights);
   const limited = retriedUnderTimeoutMax(deps, revised, edit, options.rights);
   const spec = await withPathsChecked(deps, group, limited, from);
   const { progress: last, ...definition } = spec;

@@ -188,7 +188,12 @@ async function listed(
   return [{ path, sha256, sizeBytes, isList: true }];
 }
 
-async function copyToQuorum(deps: InputsDeps, files: Inputs["files"], voters: readonly NodeId[]) {
+/** @throws NODE_AWAY */
+export async function copyToQuorum(
+  deps: InputsDeps,
+  files: Inputs["files"],
+  voters: readonly NodeId[],
+) {
   for (const batch of chunksOf(files, limits.uploadFilesMax)) {
     if (!(await replicateBlobs(deps, voters, batch)))
       throw new BlanketError("NODE_AWAY", "a list of inputs could not be copied to a quorum.");

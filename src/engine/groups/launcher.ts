@@ -23,6 +23,7 @@ import type { Picker } from "../dispatch/picker.ts";
 import { slotsFor } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { causeOf, isTemporary, problemOf } from "./availability.ts";
+import { batchFiles } from "./batch-files.ts";
 import {
   assertInheritable,
   below,
@@ -113,10 +114,10 @@ interface Due {
   readonly start: Progress;
 }
 
-/** Members that follow others, or name files, each get a launch, because their inputs differ. */
+/** Followers, batches and members that name files each get a launch, as their inputs differ. */
 async function fill(deps: LauncherDeps, draft: Draft, due: Due, opening: Opening): Promise<void> {
   const { items, earlier, followed, used } = due.ready;
-  const isSingly = followed.length > 0 || used.at !== undefined;
+  const isSingly = followed.length > 0 || used.at !== undefined || due.of.step.batch !== undefined;
   for (let left = opening.room; left > 0 && draft.members > 0 && draft.bytes > 0;) {
     const room = isSingly ? 1 : Math.min(left, draft.members);
     const { progress, positions } = takeItems(
@@ -192,7 +193,11 @@ async function launchOf(
   const [index = 0] = indexes;
   const inputs = await withFollowed(deps, due, index);
   assertWired(due, inputs, positions[0] ?? 0);
-  const files = [...(await usedAt(ready, positions)), ...inputs.files];
+  const files = [
+    ...(await usedAt(ready, positions)),
+    ...inputs.files,
+    ...(await batchAt(deps, due, positions)),
+  ];
   const seq = deps.session.seq + 1;
   deps.session.seq += positions.length;
   const replaces = indexes.map((each) => ready.earlier.get(each)?.id ?? "");
@@ -212,6 +217,11 @@ async function launchOf(
     ...(node !== undefined && { node }),
     ...nestedFields(due, indexes),
   };
+}
+
+async function batchAt(deps: LauncherDeps, { of, ready }: Due, [position = 0]: readonly number[]) {
+  const batch = ready.items?.at(position).batch;
+  return batch ? batchFiles(deps, batch, votersOf(of.group)) : [];
 }
 
 async function usedAt({ used }: Prepared, [position = 0]: readonly number[]) {

@@ -7,6 +7,7 @@ import type { Plan } from "../../core/group/plan.ts";
 import type { MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { itemsLabel } from "../../core/spec/batch.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import { decodeCodes, itemCodes } from "../../core/spec/pack.ts";
 import { stepCodes } from "../../core/spec/progress.ts";
@@ -90,7 +91,8 @@ function shownItem({ group, step }: StepOf, items: Items | undefined, position: 
   const all = stepVariables(group.decided.spec, step, {}, place);
   const shown = maskDerived(all, step.name !== "").variables;
   const columns = Object.keys(place.item.variables).map((name) => [name, shown[name]]);
-  return { item: shown["BLANKET_ITEM"], variables: Object.fromEntries(columns) };
+  const item = itemsLabel(shown["BLANKET_ITEM"] ?? "", place.item.batch?.length);
+  return { item, variables: Object.fromEntries(columns) };
 }
 
 /** Like `forEachStanding`, for the items of a packed array. Each has the pack that ran it. */
@@ -118,7 +120,7 @@ function extentOf({ presenter }: MemberViewsDeps, { group, number }: StepOf) {
   const { array, progress } = group.decided.spec;
   const code = progress?.steps[number] ?? stepCodes.pending;
   return {
-    total: array?.total ?? progress?.tallies[number]?.total ?? 0,
+    total: progress?.tallies[number]?.total ?? array?.total ?? 0,
     isGoing: isUnfinished(code) && !isFinal(presenter.stateOf(group)),
   };
 }

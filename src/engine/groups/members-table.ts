@@ -1,3 +1,4 @@
+import { columnsOf, itemsOfMember } from "../../core/group/batch/layout.ts";
 import { cellsIn, csvLine, withColumns } from "../../core/group/csv.ts";
 import { inlineItems } from "../../core/group/inline-items.ts";
 import type { Plan } from "../../core/group/plan.ts";
@@ -17,7 +18,8 @@ const noItems = inlineItems({ kind: "list", items: [] });
 
 /**
  * The texts of `blanket.inputs/STEP.tsv` and `STEP.csv`: the index, state, item and result of each
- * member of an array that has ended. The second also has the columns of its row.
+ * member of an array that has ended. The second also has the columns of its row. A batch has a
+ * line for each of its items.
  * @throws NODE_SYNCING, NODE_AWAY
  */
 export async function membersTable(
@@ -34,18 +36,19 @@ export async function membersTable(
   const names = new Set<string>();
   for (const { result } of ends.values()) for (const name in result) names.add(name);
   const results = [...names].toSorted();
-  const columns = Object.keys(items.count > 0 ? items.at(0).variables : {});
+  const columns = columnsOf(items);
   const header = ["index", "state", "item"];
   const tsv = [tsvLine([...header, ...results])];
   const csv = [csvLine(withColumns(withColumns(header, columns, "row_"), results, "result_"))];
   for (let position = 0; position < items.count; position += 1) {
     const index = items.indexAt(position);
-    const { text, variables } = items.at(position);
     const { state, result } = ends.get(index) ?? absent;
-    const own = [String(index), state, text];
     const values = cellsIn(result, results);
-    tsv.push(tsvLine([...own, ...values]));
-    csv.push(csvLine([...own, ...cellsIn(variables, columns), ...values]));
+    for (const { text, variables } of itemsOfMember(items.at(position))) {
+      const own = [String(index), state, text];
+      tsv.push(tsvLine([...own, ...values]));
+      csv.push(csvLine([...own, ...cellsIn(variables, columns), ...values]));
+    }
   }
   return { tsv: tsv.join(""), csv: csv.join("") };
 }

@@ -2,12 +2,14 @@
 
 import { runsAs } from "../../core/access/person.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
+import { itemsOfMember } from "../../core/group/batch/layout.ts";
 import { memberEnvironment, placeIn, stepVariables } from "../../core/group/member-records.ts";
 import { pathsIn, unknownStamp } from "../../core/group/named-files.ts";
 import type { PlanStep } from "../../core/group/plan.ts";
 import { filesAt, fixedStart } from "../../core/group/uses.ts";
 import { limits } from "../../core/limits.ts";
 import type { Stamps } from "../../core/record/record.ts";
+import { inputsDirectory } from "../../core/spec/group-files.ts";
 import { isPack } from "../../core/spec/kinds.ts";
 import { dueOffsets } from "../../core/spec/pack.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
@@ -55,11 +57,15 @@ async function noteFiles(
   const { task, attempt, plan, request } = starting;
   const { spec } = task.working.decided;
   const isStep = spec.typeVersion !== undefined;
-  const entries = isStep ? await usedBy(deps, spec, request.environment) : [];
+  const isBatch = spec.member?.batch !== undefined;
+  const items = await itemVariables(sourceOf, spec);
+  const entries: Used[] = [];
+  for (const own of isBatch ? items : [{}])
+    if (isStep) entries.push(...(await usedBy(deps, spec, { ...request.environment, ...own })));
   const used = [...new Set(entries.map(({ path }) => path))];
-  const named = (await itemVariables(sourceOf, spec)).flatMap((own) =>
-    pathsIn(plan.type.command.source, { ...request.environment, ...own }, cwd),
-  );
+  // The command of a batch gets its items as arguments, or from a file.
+  const command = plan.type.command.source + (isBatch ? '\n"$BLANKET_ITEM"' : "");
+  const named = items.flatMap((own) => pathsIn(command, { ...request.environment, ...own }, cwd));
   const paths = [...new Set([...used, ...named])];
   const isUnknown = used.some((path) => placeholdersIn(path).length > 0);
   if (isUnknown || paths.length > limits.namedPathsMax) return { kind: "ready" };
@@ -73,12 +79,17 @@ async function noteFiles(
   return { kind: "ready" };
 }
 
-/** The variables of each item of a pack. Any other task has all of its own already. */
+/** The variables of each item of a pack or a batch. Any other task has all of its own already. */
 async function itemVariables(
   sourceOf: ReadSource,
   spec: TaskSpec,
 ): Promise<readonly Environment[]> {
   const { member, inherited } = spec;
+  if (member?.batch !== undefined) {
+    const { items } = await sourceOf(member);
+    const batch = itemsOfMember(items.at((member.index ?? 1) - 1));
+    return batch.map(({ text, variables }) => ({ ...variables, BLANKET_ITEM: text }));
+  }
   const pack = member?.pack;
   if (member === undefined || pack === undefined) return [{}];
   const { group, step, items } = await sourceOf(member);
@@ -93,10 +104,11 @@ async function itemVariables(
   });
 }
 
-/** A pack may name a file for each item, unless each must be looked up as another user. */
+/** Each item of a pack or a batch may name a file, unless another user must look them all up. */
 function fitsRecord(spec: TaskSpec, found: Stamps): boolean {
   if (Object.keys(found).length <= limits.namedFilesMax) return true;
-  if (!isPack(spec) || runsAs(spec) !== undefined) return false;
+  const hasSeveral = isPack(spec) || spec.member?.batch !== undefined;
+  if (!hasSeveral || runsAs(spec) !== undefined) return false;
   return JSON.stringify(found).length <= limits.packStampsCharactersMax;
 }
 
@@ -126,7 +138,8 @@ async function assertUploaded(
   { path, step, run }: Used,
   cwd: string,
 ) {
-  if (path === "." || path === spec.member?.item) return;
+  const isPart = spec.member?.batch !== undefined && path.startsWith(`${inputsDirectory}/`);
+  if (path === "." || path === spec.member?.item || isPart) return;
   if (filesAt(await readIndex(deps, filesOfRun(run, step), [path]), path).length > 0) return;
   const message = `uses names ${path}, which is no upload, no included file and not in ${cwd}; correct or remove it.`;
   throw new BlanketError("FILE_UNKNOWN", message, { path });

@@ -29,10 +29,17 @@ export function createPlans(deps: PlansDeps): Plans {
   }
   return {
     async of(spec) {
-      if (spec.array !== undefined) return arrayPlan(spec, spec.array);
+      const file = spec.progress?.renumberings;
+      if (spec.array !== undefined) {
+        const own = arrayPlan(spec, spec.array);
+        if (file === undefined) return own;
+        // Only the history is shared, because the rest of an array's plan is its own spec.
+        const [known] = await remembered(file.sha256, () => withRenumberings(deps, own, file));
+        return own.map((step) => ({ ...step, renumberings: known?.renumberings ?? [] }));
+      }
       const sha256 = spec.workflow?.plan ?? "";
       const plan = await remembered(sha256, async () => {
-        const files = spec.files.filter((file) => file.sha256 === sha256);
+        const files = spec.files.filter((each) => each.sha256 === sha256);
         const bytes = await readOwnFile(
           deps,
           { files },
@@ -42,7 +49,6 @@ export function createPlans(deps: PlansDeps): Plans {
         // Only nodes write plans, and the hash protects the content.
         return JSON.parse(new TextDecoder().decode(bytes)) as Plan;
       });
-      const file = spec.progress?.renumberings;
       if (file === undefined) return plan;
       return remembered(sha256 + file.sha256, () => withRenumberings(deps, plan, file));
     },

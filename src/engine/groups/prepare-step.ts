@@ -2,6 +2,7 @@ import { personOf } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { withCode } from "../../core/group/advance.ts";
 import { withApproval } from "../../core/group/approval.ts";
+import { assertReadsNoColumn } from "../../core/group/batch/refusals.ts";
 import { failedSteps } from "../../core/group/counts.ts";
 import { assertHasHeader } from "../../core/group/item-doubts.ts";
 import type { Items } from "../../core/group/items.ts";
@@ -31,7 +32,8 @@ import {
   successfulRows,
 } from "./member-rows.ts";
 import { allPacks, newestPacks, type PackRow } from "./packs/rows.ts";
-import { readItems } from "./read-items.ts";
+import { readItems, readSingleItems } from "./read-items.ts";
+import { restoreShelved } from "./retry/shelved.ts";
 import { type UsedFiles, usedFiles } from "./used-files.ts";
 
 /** All that a step's members need. It stays the same during a round. */
@@ -49,8 +51,8 @@ export interface Prepared {
 }
 
 /**
- * Collects what a step needs. Returns the next `progress` instead if the step is skipped, or must
- * ask a person first.
+ * Collects what a step needs. Returns the next `progress` instead if the step is skipped, must ask
+ * a person first, or has members from before a retry to compare.
  */
 export async function prepareStep(
   deps: InputsDeps,
@@ -65,8 +67,12 @@ export async function prepareStep(
     const held = await holdBack(deps, of, plan, progress, inputs.variables);
     if (held !== undefined) return held;
   }
+  const restored = await restoreShelved(deps, of, progress);
+  if (restored !== undefined) return restored;
   const items = await readItems(deps, of, plan);
-  if (items && step.headerNames) assertHasHeader(items, tableName(of), step.headerNames);
+  const rows = step.headerNames && step.batch ? await readSingleItems(deps, of, plan) : items;
+  if (rows && step.headerNames) assertHasHeader(rows, tableName(of), step.headerNames);
+  assertReadsNoColumn(step, items);
   return {
     items,
     used: await usedFiles(deps, of, items),

@@ -1,10 +1,12 @@
 import { BlanketError } from "../../core/errors.ts";
+import { assertReadsNoColumn } from "../../core/group/batch/refusals.ts";
 import { placeIn, stepVariables } from "../../core/group/member-records.ts";
 import { arrayPlan, type Plan, type PlanStep } from "../../core/group/plan.ts";
 import type { StepPreview, SubmissionPreview } from "../../core/group/view.ts";
 import { taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { firstRecord } from "../../core/record/record.ts";
+import { itemsLabel } from "../../core/spec/batch.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { type Environment, mergedEnvironment } from "../../core/task-type/environment.ts";
@@ -71,13 +73,17 @@ async function membersOf(deps: InputsDeps, of: StepOf, plan: Plan) {
   if (hasLateItems(step, plan)) return unknown;
   try {
     const items = await readItems(deps, of, plan);
+    assertReadsNoColumn(step, items);
     await findUsedFiles(deps, of, items);
     const count = items?.count ?? step.spec.array?.total ?? 1;
     const members = Array.from(
       { length: Math.min(count, limits.previewItemsMax) },
       (_, position) => {
-        const variables = stepVariables(spec, step, {}, placeIn(items, position));
-        return maskDerived(variables, true).variables;
+        const place = placeIn(items, position);
+        const { variables } = maskDerived(stepVariables(spec, step, {}, place), true);
+        const size = place?.item.batch?.length;
+        if (size === undefined) return variables;
+        return { ...variables, BLANKET_ITEM: itemsLabel(variables["BLANKET_ITEM"] ?? "", size) };
       },
     );
     return { count, members, problem: null };

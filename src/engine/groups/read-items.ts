@@ -1,13 +1,17 @@
 import { BlanketError } from "../../core/errors.ts";
+import { batched } from "../../core/group/batch/layout.ts";
 import { inlineItems, numbered, plainItem } from "../../core/group/inline-items.ts";
 import { formatOfPath, isJsonArray, readStoredItems } from "../../core/group/item-file.ts";
 import type { Item, Items } from "../../core/group/items.ts";
 import { stepVariables } from "../../core/group/member-records.ts";
+import type { Layout } from "../../core/group/moves.ts";
 import type { Plan } from "../../core/group/plan.ts";
+import { contentOf } from "../../core/group/uses.ts";
+import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { matchPaths, slicesOf } from "../../core/output/match-tree.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
-import type { StepItems } from "../../core/spec/array.ts";
+import type { DataItems, StepItems } from "../../core/spec/array.ts";
 import { parseFileList, undated } from "../../core/spec/file-reference.ts";
 import { inputsDirectory, isGroupFile, itemsPath } from "../../core/spec/group-files.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
@@ -16,23 +20,50 @@ import { assertDefined, filledWhole } from "../../core/task-type/step-controls.t
 import type { StoredBlob, TreeFile } from "../../ports/files.ts";
 import { readWhole } from "../files/blob-text.ts";
 import { expandLists } from "../files/file-lists.ts";
-import { entriesOf, openIn } from "../files/run-files.ts";
+import { entriesOf, openIn, readIndex } from "../files/run-files.ts";
 import { requireBlob } from "./availability.ts";
 import { type StepOf, successfulRows } from "./member-rows.ts";
 import { type PlansDeps, readOwnFile } from "./plans.ts";
 
 type Source<Kind> = Extract<StepItems<number>, { readonly kind: Kind }>;
 
+/** Replaces what a retry does not compare in the same way as the step that runs now. */
+export interface Reading {
+  /** The task whose outputs have the items, if it is not the step's current source. */
+  readonly source?: TaskId | undefined;
+  /** The parts of a step's outputs get their `content`, and not their `file`. */
+  readonly isCompared?: boolean;
+}
+
 /**
- * The items of a step, which are the same on every node. Undefined if it is a single task.
+ * The input of each member of a step, which is the same on every node. Undefined for a single task.
  * @throws NODE_AWAY, NODE_SYNCING, FILES_GONE, FILE_UNKNOWN, FIELD_INVALID, VARIABLE_MISSING
  */
 export async function readItems(
   deps: PlansDeps,
   of: StepOf,
   plan: Plan,
+  reading: Reading = {},
 ): Promise<Items | undefined> {
-  const items = await itemsOf(deps, of, plan);
+  const singles = await readSingleItems(deps, of, plan, reading);
+  const { batch } = of.step;
+  return singles && batch !== undefined ? batched(singles, batch, layoutOf(of)) : singles;
+}
+
+/** The batches that a retry has stored, unless the whole step has run anew since. */
+export function layoutOf({ group, number, step }: StepOf): Layout | undefined {
+  const since = group.decided.spec.progress?.since?.[number] ?? 0;
+  return step.renumberings?.findLast(({ round, layout }) => layout && round > since)?.layout;
+}
+
+/** Like `readItems`, before the step's own `batch` is applied. */
+export async function readSingleItems(
+  deps: PlansDeps,
+  of: StepOf,
+  plan: Plan,
+  reading: Reading = {},
+): Promise<Items | undefined> {
+  const items = await itemsOf(deps, of, plan, reading);
   const { itemName } = of.step;
   if (items === undefined || itemName === undefined) return items;
   return mapItems(items, (item) => ({
@@ -45,10 +76,15 @@ function mapItems(items: Items, change: (item: Item) => Item): Items {
   return { ...items, at: (position) => change(items.at(position)) };
 }
 
-async function itemsOf(deps: PlansDeps, of: StepOf, plan: Plan): Promise<Items | undefined> {
+async function itemsOf(
+  deps: PlansDeps,
+  of: StepOf,
+  plan: Plan,
+  reading: Reading,
+): Promise<Items | undefined> {
   const { items } = of.step;
   if (items === undefined) return undefined;
-  if ("step" in items) return itemsFromStep(deps, of, plan, items);
+  if ("step" in items) return itemsFromStep(deps, of, plan, { ...items, ...reading });
   const read = () => readOwnFile(deps, of.group.decided.spec, itemsPath, "the file of items");
   switch (items.kind) {
     case "range":
@@ -69,6 +105,8 @@ async function itemsOf(deps: PlansDeps, of: StepOf, plan: Plan): Promise<Items |
         return { ...plainItem(asArgument(file?.path ?? "")), ...(file && { file }) };
       });
     }
+    case "data":
+      return readDataItems(deps, of, items);
     case "sheet":
       return readSheet(deps, of, items);
     case "glob":
@@ -76,6 +114,29 @@ async function itemsOf(deps: PlansDeps, of: StepOf, plan: Plan): Promise<Items |
     case "variable":
       return splitVariable(of, items);
   }
+}
+
+async function readDataItems(deps: PlansDeps, { group }: StepOf, { listed }: DataItems) {
+  const { spec } = group.decided;
+  const sha256 = listed?.sha256 ?? "";
+  const blob = spec.files.find((file) => file.sha256 === sha256);
+  const files = blob ? [blob] : [];
+  const bytes = await readOwnFile(
+    deps,
+    { files },
+    blob?.path ?? "",
+    "the list of the data set's files",
+  );
+  const lines = new TextDecoder().decode(bytes).split("\n");
+  return numbered(lines.length - 1, (position) => {
+    const [text, content] = JSON.parse(lines[position] ?? "") as [string, string];
+    return { ...plainItem(text), content };
+  });
+}
+
+/** A follower gets the files of an item only through the outputs of the member that it follows. */
+function withoutFiles({ text, variables, batch }: Item): Item {
+  return { text, variables, ...(batch && { batch: batch.map(withoutFiles) }) };
 }
 
 /** A command would take a path that starts with a dash for an option. */
@@ -87,17 +148,17 @@ async function itemsFromStep(
   deps: PlansDeps,
   { group }: StepOf,
   plan: Plan,
-  source: Source<"output" | "parts" | "follow">,
+  source: Source<"output" | "parts" | "follow"> & Reading,
 ): Promise<Items | undefined> {
   const step = plan[source.step];
   if (step === undefined) return undefined;
   const from = { group, number: source.step, step };
   if (source.kind === "follow") {
     const items = await readItems(deps, from, plan);
-    return items && mapItems(items, ({ text, variables }) => ({ text, variables }));
+    return items && mapItems(items, withoutFiles);
   }
-  const [row] = successfulRows(deps.replica, from);
-  const record = row && (await deps.replica.fetch(row.id));
+  const id = source.source ?? successfulRows(deps.replica, from)[0]?.id;
+  const record = id && (await deps.replica.fetch(id));
   const outputs = record && outputsOf(record);
   if (outputs) await requireBlob(deps, outputs, `the outputs of ${step.name}`);
   if (outputs && source.kind === "parts") return splitOutputs(deps, step.name, outputs, source);
@@ -127,18 +188,21 @@ async function readFound(found: TreeFile, path: string): Promise<Items> {
 }
 
 async function splitOutputs(
-  { ports }: PlansDeps,
+  deps: PlansDeps,
   name: string,
   { sha256, sizeBytes }: StoredBlob,
-  { files }: Source<"parts">,
+  { files, isCompared }: Source<"parts"> & Reading,
 ): Promise<Items> {
-  const slices = slicesOf(await ports.files.listTree(sha256));
+  const slices = slicesOf(await deps.ports.files.listTree(sha256));
   const paths = await matchPaths(files, [...slices.keys()]);
   const tree = { path: `${inputsDirectory}/${name}`, sha256, sizeBytes, unpack: true } as const;
+  const index = isCompared ? await readIndex(deps, [tree], ["."]) : undefined;
   return numbered(paths.length, (position) => {
     const path = paths[position] ?? "";
+    const item = plainItem(`${tree.path}/${path}`);
+    if (index) return { ...item, content: contentOf(index.below.get(item.text) ?? []) };
     const file = { ...tree, slice: slices.get(path) ?? ([0, 0] as const) };
-    return { ...plainItem(`${tree.path}/${path}`), file };
+    return { ...item, file };
   });
 }
 

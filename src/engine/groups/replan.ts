@@ -4,6 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
 import { assertScriptIsFilled } from "../../core/group/command/edited-script.ts";
 import { arrayPlan, variablePrefix } from "../../core/group/plan.ts";
+import type { NewItems } from "../../core/group/view.ts";
 import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -36,6 +37,7 @@ import { resolveData } from "../submission/resolve-data.ts";
 import type { Editor } from "../tasks/edit.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { readItems } from "./read-items.ts";
+import { withNewItems, withoutList } from "./retry/new-items.ts";
 
 export interface ReplanDeps extends CheckedSpecDeps, InputsDeps {
   readonly named: NamedIndex;
@@ -47,6 +49,17 @@ export interface ReplanDeps extends CheckedSpecDeps, InputsDeps {
  * current files. @throws the errors of `edit` and `submit`
  */
 export async function revisedSpec(
+  deps: ReplanDeps,
+  record: TaskRecord,
+  spec: TaskSpec,
+  edit: TaskEdit,
+  items?: NewItems,
+): Promise<TaskSpec> {
+  const edited = await editedSpec(deps, record, spec, withoutList(edit, items));
+  return withNewItems(deps, spec, edited, { edit, items });
+}
+
+async function editedSpec(
   deps: ReplanDeps,
   record: TaskRecord,
   spec: TaskSpec,

@@ -1,25 +1,30 @@
 import { canonicalText } from "../../core/canonical.ts";
+import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { itemContentsFeature } from "../../core/features.ts";
+import { firstLayout } from "../../core/group/batch/layout.ts";
 import { indexesOf } from "../../core/group/inline-items.ts";
 import { accepted } from "../../core/group/member-records.ts";
-import { movedIndex } from "../../core/group/moves.ts";
+import { type Layout, movedIndex } from "../../core/group/moves.ts";
 import { failedPositions } from "../../core/group/pack-tally.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { type Redo, runsAgain, type StepChange, withStaleSteps } from "../../core/group/rounds.ts";
 import { type TaskRecord, withSpec } from "../../core/record/record.ts";
+import { listedData } from "../../core/spec/array.ts";
 import { dataContents } from "../../core/spec/data-use.ts";
 import { undated } from "../../core/spec/file-reference.ts";
-import { isGroupFile } from "../../core/spec/group-files.ts";
+import { isGroupFile, itemsPath } from "../../core/spec/group-files.ts";
 import { type Progress, type Tally, wholeRun } from "../../core/spec/progress.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
 import { allPacks, knownPacks } from "./packs/rows.ts";
-import { readItems } from "./read-items.ts";
+import { layoutOf, readItems, readSingleItems } from "./read-items.ts";
 import { asRequested, type Request, requestOf, withRequest } from "./retry/from-paths.ts";
 import { type InputChanges, inputChanges, withChangedFiles } from "./retry/input-changes.ts";
-import { compareItems, passedOn, redoFor } from "./retry/item-changes.ts";
+import { compareMembers, keepsAll, passedOn, redoFor, withLost } from "./retry/item-changes.ts";
 import { lostOutputs } from "./retry/lost-outputs.ts";
+import { withShelved } from "./retry/shelved.ts";
 
 /** A group that has ended, and the spec and plan with which it continues. */
 interface Versions {
@@ -72,12 +77,14 @@ export async function stepChanges(
       lost.set(number, indexes);
       hasLost ||= indexes.length > 0;
     }
-    if (!hasLost)
-      return changes.map((change, number) => ({
-        ...change,
-        reasons: inputs.get(number)?.reasons,
-        ...laterOf(deps, versions, number, change),
-      }));
+    if (hasLost) continue;
+    // What depends on a step that a user has named runs again, whatever its inputs.
+    const all = from.length === 0 ? withShelved(deps, versions, changes) : changes;
+    return all.map((change, number) => ({
+      ...change,
+      reasons: inputs.get(number)?.reasons,
+      ...laterOf(deps, versions, number, change),
+    }));
   }
 }
 
@@ -121,7 +128,7 @@ async function compareSteps(
       const change =
         (before.pack ?? step.pack)
           ? await packedChange(deps, versions, old, number)
-          : withRedo(progress, old, await redoOf(deps, versions, old, number, given));
+          : withRedo(versions, old, await redoOf(deps, versions, old, number, given));
       changes.push(asRequested(progress, change, request, followed));
     }
   }
@@ -165,25 +172,26 @@ function hasChanged(
 }
 
 /** All that a step's result depends on, except its items and the steps above it. */
-function inputOf(group: TaskSpec, { digest, declared }: PlanStep): string {
+function inputOf(group: TaskSpec, { digest, declared, items }: PlanStep): string {
   const { environment, files, cwd, stdin, outputs, image } = group;
   const uploads = group.workflow ? [] : undated(files).filter((file) => !isGroupFile(file));
   const variables = accepted(declared ? { declared } : {}, environment);
   // An array of runs compares the data in each of their steps.
-  const data = group.workflow ? undefined : dataContents(group.data);
+  const data = group.workflow ? undefined : dataContents(group.data, listedData(items));
   const own = digest ?? { uploads, cwd, stdin, outputs, image, data };
   return canonicalText({ variables, own });
 }
 
 function withRedo(
-  { redone }: Progress,
+  { progress: { redone }, spec }: Versions,
   { number: was, step }: StepOf,
   redo: Redo | undefined,
 ): StepChange {
   if (redo === undefined) return { was };
   const isLarge = (redone?.[was]?.length ?? 0) + redo.ranges.length > rangesMax;
-  // Only the plan of a workflow can carry renumberings, and the step of an array has no name.
-  if (redo.moves ?? step.renumberings ?? (isLarge && step.name !== ""))
+  // Nodes without `item-contents` read no renumberings of an array, whose step has no name.
+  const canRenumber = step.name !== "" || spec.requires?.includes(itemContentsFeature);
+  if (redo.moves ?? redo.layout ?? step.renumberings ?? (isLarge && canRenumber))
     return { was, redo: { ...redo, isRenumbering: true } };
   return isLarge ? { was, cause: redo.isLost ? "lost" : "changed" } : { was, redo };
 }
@@ -213,17 +221,7 @@ async function redoOf(
   return change && redoFor(versions.plan[number], change, successes);
 }
 
-function withLost(
-  change: Omit<Redo, "kept"> | undefined,
-  lost: readonly number[] | undefined,
-  total: number,
-): Omit<Redo, "kept"> | undefined {
-  if (!lost?.length) return change;
-  const ranges = [...(change?.ranges ?? []), ...lost.map((index) => [index, index] as const)];
-  return { total, ...change, ranges, isLost: true };
-}
-
-/** The items of an array, and those that come from another step, change only with that. */
+/** Undefined if every member has the items that it had. */
 async function changedItems(
   deps: InputsDeps,
   { last, lastPlan, spec, plan }: Versions,
@@ -231,11 +229,34 @@ async function changedItems(
   number: number,
 ): Promise<Omit<Redo, "kept"> | undefined> {
   const step = plan[number];
-  if (step?.items === undefined || "step" in step.items || step.name === "") return undefined;
-  const group = withSpec(last, spec);
+  if (step?.items === undefined) return undefined;
+  const sizes = { was: old.step.batch, now: step.batch };
+  // The items that come from another step change only with that, and are compared when it has run.
+  const isFixed =
+    "step" in step.items || (step.name === "" && sameData(listOf(last.decided.spec), listOf(spec)));
+  if (isFixed && sizes.was === sizes.now) return undefined;
   const before = await readItems(deps, old, lastPlan);
-  const after = await readItems(deps, { group, number, step }, plan);
-  return before && after && compareItems(before, after);
+  const singles = await (isFixed
+    ? readSingleItems(deps, old, lastPlan)
+    : readSingleItems(deps, { group: withSpec(last, spec), number, step }, plan));
+  if (before === undefined || singles === undefined) return undefined;
+  const rows = step.batch === undefined ? [] : successfulRows(deps.replica, old);
+  const successes = rows.map((row) => indexOf(old, row));
+  const change = compareMembers({ before, singles, sizes, successes });
+  // A layout has positions, so it changes if the same items stand in another order.
+  const hasSameLayout =
+    !change.layout ||
+    (sizes.was === sizes.now && sameData(change.layout, currentLayout(old, singles.count)));
+  return keepsAll(change, before) && hasSameLayout ? undefined : change;
+}
+
+/** What identifies the items of an array that is no step. */
+function listOf({ array, files }: TaskSpec) {
+  return [array?.items, files.find(({ path }) => path === itemsPath)];
+}
+
+function currentLayout(old: StepOf, count: number): Layout {
+  return layoutOf(old) ?? firstLayout(count, old.step.batch ?? 1);
 }
 
 /** With `maxFailures`, a member that fails again would stop those that have never run. */

@@ -31,6 +31,8 @@ export function filesOfRun(spec: TaskSpec, { includes = [] }: Pick<PlanStep, "in
  * step's outputs brings its own. @throws VARIABLE_MISSING
  */
 export function pathsFor(spec: TaskSpec, step: PlanStep, place?: Place): readonly string[] {
+  if (place?.item.batch)
+    return place.item.batch.flatMap((item) => pathsFor(spec, step, { ...place, item }));
   const { shared, perMember } = usedPaths(step);
   const variables = stepVariables(spec, step, {}, place);
   return (place ? perMember : shared)
@@ -54,7 +56,10 @@ export async function findUsedFiles(
     pathsFor(spec, step, place).flatMap((path) =>
       // The member's node looks for the others in its directory.
       step.spec.cwd === undefined
-        ? requireFiles(index, path, place?.item.text)
+        ? requireFiles(index, path, {
+            item: place?.item.batch ? path : place?.item.text,
+            variables: spec.environment,
+          })
         : filesAt(index, path),
     );
   const count = usedPaths(step).perMember.length > 0 ? (items?.count ?? 0) : 0;

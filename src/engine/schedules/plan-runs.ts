@@ -27,6 +27,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import { scheduledSpec } from "../submission/checked-spec.ts";
+import type { DataItemsDeps } from "../submission/data-items.ts";
 import type { ResolveDataDeps } from "../submission/resolve-data.ts";
 import { assertQueueNotFull } from "../submission/submit.ts";
 import { underTimeoutMax } from "../submission/timeout-max.ts";
@@ -34,7 +35,7 @@ import { ruleOf, withDefaultRule } from "./alerts.ts";
 import { taskToSubmit, withHours } from "./imported-runs.ts";
 import { whyUnrunnable } from "./why-unrunnable.ts";
 
-export interface RunPlannerDeps extends ResolveDataDeps {
+export interface RunPlannerDeps extends ResolveDataDeps, DataItemsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;

@@ -1,6 +1,14 @@
 // Refuses a submission that would succeed, but most likely do something else than was meant.
 
 import { BlanketError } from "../../core/errors.ts";
+import { jobScriptsFeature } from "../../core/features.ts";
+import {
+  assertReadsNoColumn,
+  batchConflict,
+  batchMistake,
+  refuseBatch,
+  variablesRead,
+} from "../../core/group/batch/refusals.ts";
 import { assertHasHeader, checkedItemsName, usesOf } from "../../core/group/item-doubts.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
 import { type ItemTable, readTable } from "../../core/group/item-table.ts";
@@ -76,6 +84,22 @@ export function assertArrayIsClear(
   const path = array && "path" in array.items ? array.items.path : "";
   if (table === undefined || path.startsWith(checkedItemsName)) return;
   assertHasHeader(table, path, usesOf(document, environment));
+}
+
+/** `items` are set if they have variables. @throws FIELD_INVALID */
+export function assertTakesBatches(
+  { ports }: BlobDeps,
+  { array = {} }: { readonly array?: Parameters<typeof batchConflict>[0] },
+  spec: TaskSpec,
+  items?: Items,
+): void {
+  refuseBatch(batchConflict(array, spec));
+  if (spec.requires?.includes(jobScriptsFeature))
+    refuseBatch("a job script takes one index from its batch system's variables; remove batch.");
+  const type = entryOfTask(ports, spec)?.type;
+  if (type === undefined) return;
+  refuseBatch(batchMistake(type, spec.environment));
+  assertReadsNoColumn({ variablesRead: variablesRead(type, spec.environment) }, items);
 }
 
 /**

@@ -25,13 +25,14 @@ import { assertResourcesKnown } from "../membership/known-resources.ts";
 import { type CheckFileDeps, specOfFile } from "./check-file.ts";
 import { assertGpuOptionsFit } from "./check-gpus.ts";
 import { checkingOnce } from "./check-once.ts";
+import type { DataItemsDeps } from "./data-items.ts";
 import { nodeWithType } from "./pin-plan.ts";
 import { type CheckStep, type Run } from "./plan-step.ts";
 import { planWorkflow } from "./plan-workflow.ts";
 import { resolveData, type ResolveDataDeps } from "./resolve-data.ts";
 import { givenHash, specOf } from "./submission-spec.ts";
 
-export type CheckedSpecDeps = CheckFileDeps & ResolveDataDeps;
+export type CheckedSpecDeps = CheckFileDeps & ResolveDataDeps & DataItemsDeps;
 
 /** Like `specOfType`, and also resolves data sets, checks GPU options and applies `stays`. */
 export async function checkedSpec(...request: Parameters<typeof specOfType>): Promise<TaskSpec> {

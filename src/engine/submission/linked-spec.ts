@@ -1,34 +1,20 @@
 import { submitterNames, type Person } from "../../core/access/owner.ts";
 import { checkedAs, runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { packsFeature } from "../../core/features.ts";
-import {
-  describeComments,
-  isComment,
-  takesCommandLines,
-  withoutComments,
-} from "../../core/group/command/command-list.ts";
+import { describeComments } from "../../core/group/command/command-list.ts";
 import { fillCommand } from "../../core/group/command/fill-command.ts";
-import { inlineItems } from "../../core/group/inline-items.ts";
-import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
-import { type ItemTable, readTable } from "../../core/group/item-table.ts";
-import { decodeItemText, invalidArray } from "../../core/group/item-text.ts";
+import { invalidArray } from "../../core/group/item-text.ts";
 import type { Items } from "../../core/group/items.ts";
 import { variablePrefix, arrayPlan } from "../../core/group/plan.ts";
 import { awaitedRound } from "../../core/group/reopen.ts";
 import { limits } from "../../core/limits.ts";
-import { checkUploadPath } from "../../core/output/upload-path.ts";
 import { assertPackable } from "../../core/pack/refusals.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { withPerson } from "../../core/rights/rights.ts";
-import type { ArrayRequest, ArraySpec } from "../../core/spec/array.ts";
+import { type ArrayRequest, featuresOfItems } from "../../core/spec/array.ts";
 import { type Dependency, type DependencyRequest, inputNames } from "../../core/spec/dependency.ts";
-import {
-  formatFileList,
-  type FileReference,
-  secretNamesOf,
-} from "../../core/spec/file-reference.ts";
-import { assertNoGroupFile, itemsPath } from "../../core/spec/group-files.ts";
+import { secretNamesOf } from "../../core/spec/file-reference.ts";
+import { assertNoGroupFile } from "../../core/spec/group-files.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import { needsOf } from "../../core/spec/needs.ts";
 import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/spec/spec.ts";
@@ -41,15 +27,14 @@ import type { Session } from "../base/session.ts";
 import { nodesWithAccount } from "../execution/absent-accounts.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
-import { readWhole, storeText } from "../files/blob-text.ts";
-import { findUploads } from "../files/find-uploads.ts";
 import { entryOfTask } from "../files/submitted-files.ts";
 import { lacksOnlyRoom } from "../membership/could-run.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
-import { assertArrayIsClear } from "./ambiguity.ts";
+import { assertArrayIsClear, assertTakesBatches } from "./ambiguity.ts";
+import { finalSource, readSource, sizeOf, type Source } from "./array-source.ts";
 import { checkedSpec, type CheckedSpecDeps } from "./checked-spec.ts";
 import { itemVariables } from "./plan-step.ts";
 import { assertSpecSize, givenHash } from "./submission-spec.ts";
@@ -70,18 +55,6 @@ interface Caller {
   readonly person: Person;
   readonly isSealed: boolean;
   readonly stays: boolean;
-}
-
-/** The items of an array. `file` holds them, and replaces the upload that the request names. */
-interface Source {
-  readonly stored: ArraySpec["items"];
-  readonly total: number;
-  /** Set if the items have variables. */
-  readonly items?: Items;
-  readonly table?: ItemTable;
-  readonly file?: FileReference;
-  /** The content of `file`, if it has one item on each line. */
-  readonly lines?: { readonly bytes: Uint8Array; readonly name: string };
 }
 
 interface LinkedSpec {
@@ -117,9 +90,9 @@ export async function linkedSpec(
     deferred,
     ...context,
   });
-  checkItems(deps, submission, source?.items);
+  checkItems(deps, submission, checked, source?.items);
   if (source) assertArrayIsClear(deps, given, checked, source);
-  const kept = source && (await dropComments(deps, source, checked));
+  const kept = source && (await finalSource(deps, source, checked));
   const spec: TaskSpec = {
     ...checked,
     environment: submission.environment,
@@ -146,6 +119,7 @@ function withCommandFilled({ command, ...task }: Submission, source?: Source): S
       columns: stored.kind === "matrix" ? stored.axes.map(({ name }) => name) : [],
     },
     isNumeric: stored.kind === "range",
+    isBatch: task.array?.batch !== undefined,
     wording: "fields",
     otherVariables: secretNamesOf(task),
   });
@@ -166,7 +140,7 @@ function featuresOf({ requires = [], after, array }: TaskSpec): readonly string[
     ...requires,
     ...(after ? ["after"] : []),
     ...(array ? ["groups"] : []),
-    ...(array?.pack ? [packsFeature] : []),
+    ...(array ? featuresOfItems(array) : []),
   ];
 }
 
@@ -180,7 +154,8 @@ function firstMember(
   { after: _after, inherits: _inherits, array, ...plain }: Submission,
   source: Source | undefined,
 ): PlainSubmission {
-  const variables = source?.total ? source.items?.at(0).variables : undefined;
+  const variables =
+    source?.total && array?.batch === undefined ? source.items?.at(0).variables : undefined;
   return {
     ...plain,
     environment: { ...plain.environment, ...variables },
@@ -252,94 +227,16 @@ async function findDependencies(
   }));
 }
 
-async function readSource(
-  deps: LinkedSpecDeps,
-  { items: request }: ArrayRequest,
-  uploads: readonly FileReference[],
-): Promise<Source> {
-  if (request.kind === "nodes") return { stored: { kind: "nodes", names: [] }, total: 1 };
-  if (!("path" in request)) {
-    const items = inlineItems(request);
-    return { stored: request, total: items.count, ...(request.kind === "matrix" && { items }) };
-  }
-  const { path } = request;
-  const upload = uploads.find((file) => file.path === path && !file.unpack);
-  if (upload === undefined)
-    throw invalidArray(`the items are in ${path}, but no such file was uploaded.`);
-  if (upload.sizeBytes > limits.itemsBytesMax) {
-    throw invalidArray(`${path} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB; split it.`);
-  }
-  const bytes = await readWhole(deps.ports.files.readBlob(upload.sha256), upload.sizeBytes);
-  if (request.kind === "uploads") return listUploads(deps, bytes, upload);
-  const format = formatOfPath(path);
-  const name = path.slice(path.lastIndexOf("/") + 1);
-  const table = format === "table" ? readTable(decodeItemText(bytes, name)) : undefined;
-  const items = table ?? readItemFile(bytes, "lines", name);
-  const file = { path: itemsPath, sha256: upload.sha256, sizeBytes: upload.sizeBytes };
-  return {
-    stored: { kind: "file", format },
-    total: items.count,
-    file,
-    ...(table ? { items, table } : { lines: { bytes, name } }),
-  };
-}
-
-/** Only a list of commands has comments. Elsewhere, a file's name may start with `#`. */
-async function dropComments(
-  { ports }: LinkedSpecDeps,
-  source: Source,
-  spec: TaskSpec,
-): Promise<Source> {
-  const type = entryOfTask(ports, spec)?.type;
-  if (type === undefined || !takesCommandLines(type, spec.environment)) return source;
-  const { stored, lines } = source;
-  if (stored.kind === "list") {
-    const items = stored.items.filter((item) => !isComment(item));
-    return { stored: { kind: "list", items }, total: items.length };
-  }
-  if (lines === undefined) return source;
-  const text = withoutComments(decodeItemText(lines.bytes, lines.name).text);
-  const { count } = readItemFile(new TextEncoder().encode(text), "lines", lines.name);
-  if (count === source.total) return source;
-  const { sha256, sizeBytes } = await storeText(ports, text);
-  return { stored, total: count, file: { path: itemsPath, sha256, sizeBytes } };
-}
-
-/** The format has no modes, so the files are private if their list is. */
-async function listUploads(
-  deps: LinkedSpecDeps,
-  bytes: Uint8Array,
-  { path: name, ...upload }: FileReference,
-): Promise<Source> {
-  const mode = upload.private && ({ private: true } as const);
-  const checksums = readChecksums(bytes, name);
-  const sizes = await findUploads(
-    deps,
-    checksums.map(({ sha256 }) => sha256),
-  );
-  const files = checksums.map(({ sha256, path: given }) => {
-    const path = checkUploadPath(given.replace(/^(\.\/)+/, ""));
-    const sizeBytes = sizes.get(sha256);
-    if (sizeBytes === undefined)
-      throw invalidArray(
-        `the content of ${JSON.stringify(given)} has not been uploaded; upload it first.`,
-      );
-    return { path, sha256, sizeBytes, ...mode };
-  });
-  const list = await storeText(deps.ports, formatFileList(files));
-  const file = {
-    path: itemsPath,
-    sha256: list.sha256,
-    sizeBytes: list.sizeBytes,
-    isList: true,
-    ...mode,
-  } as const;
-  return { stored: { kind: "uploads" }, total: files.length, file };
-}
-
 /** The first item was checked in full. The others can differ from it only in their values. */
-function checkItems({ ports }: LinkedSpecDeps, submission: Submission, items?: Items): void {
-  const type = entryOfTask(ports, submission)?.type;
+function checkItems(
+  deps: LinkedSpecDeps,
+  submission: Submission,
+  spec: TaskSpec,
+  items?: Items,
+): void {
+  if (submission.array?.batch !== undefined)
+    return assertTakesBatches(deps, submission, spec, items);
+  const type = entryOfTask(deps.ports, submission)?.type;
   if (!items || !type || type.variables.every(({ kind }) => kind === "string")) return;
   for (let position = 1; position < Math.min(items.count, itemsCheckedMax); position += 1) {
     const environment = { ...submission.environment, ...items.at(position).variables };
@@ -358,7 +255,8 @@ async function arrayFields(
   spec: TaskSpec,
 ): Promise<Pick<TaskSpec, "array" | "files">> {
   const files = file ? [...spec.files, file] : spec.files;
-  if (stored.kind !== "nodes") return { files, array: { ...bounds, items: stored, total } };
+  if (stored.kind !== "nodes")
+    return { files, array: { ...bounds, items: stored, ...sizeOf(total, bounds.batch) } };
   const { members } = deps;
   const needs = needsOf(spec);
   // A member waits for room. Without one, the array would succeed although it has left a node out.

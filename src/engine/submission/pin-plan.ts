@@ -9,6 +9,7 @@ import { hasIndex, namesIndex } from "../../core/group/names-index.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { filesOfSteps, textOf } from "../../core/group/step-text.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { listedData } from "../../core/spec/array.ts";
 import { dataContents } from "../../core/spec/data-use.ts";
 import { type FileReference, formatFileList, undated } from "../../core/spec/file-reference.ts";
 import { isInputFile, planPath } from "../../core/spec/group-files.ts";
@@ -229,7 +230,7 @@ function defaultsOf(workflow: TaskType, { work, templates = {} }: Step) {
  */
 function definitionOf(
   { step, target }: StepInRun,
-  { spec }: PlanStep,
+  { spec, items: planned }: PlanStep,
   files: readonly FileReference[],
 ) {
   const { needs, condition, onlyIf, templates, itemName, sameNodeAs, items, gang, work } = step;
@@ -241,6 +242,8 @@ function definitionOf(
     uses: step.uses,
     source,
     gang,
+    // Another size leaves the batches that have succeeded alone.
+    batch: step.batch === undefined ? undefined : true,
     name,
     environment,
     cwd,
@@ -258,7 +261,7 @@ function definitionOf(
     secrets: type.secrets,
     image: imageFor(type, spec),
   };
-  return { ...own, files, command, data: dataContents(spec.data) };
+  return { ...own, files, command, data: dataContents(spec.data, listedData(planned)) };
 }
 
 /** By the names that a user knows. */

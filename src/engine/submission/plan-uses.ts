@@ -3,6 +3,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { requireFiles } from "../../core/group/uses.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
+import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import { placeholdersIn } from "../../core/task-type/step-controls.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { BlobDeps } from "../files/require-blob.ts";
@@ -23,9 +24,10 @@ export async function assertUsedFiles(
   const paths = steps.flatMap(fixedOf);
   if (paths.length === 0 || context.within?.length) return;
   const index = await readIndex(deps, [...includes, ...submission.files], paths);
+  const variables = mergedEnvironment(type, submission.environment);
   for (const step of steps) {
     try {
-      for (const path of fixedOf(step)) requireFiles(index, path);
+      for (const path of fixedOf(step)) requireFiles(index, path, { variables });
     } catch (error) {
       throw inStep(error, type, step);
     }

@@ -1,11 +1,18 @@
 import { allUsesOf, withPins } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { pipelinesFeature, packsFeature, preciseRetriesFeature } from "../../core/features.ts";
+import { pipelinesFeature, preciseRetriesFeature } from "../../core/features.ts";
+import {
+  batchConflict,
+  batchMistake,
+  refuseBatch,
+  variablesRead,
+} from "../../core/group/batch/refusals.ts";
 import { nestingProblem } from "../../core/group/nesting.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, assignedIn, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { assertPackable } from "../../core/pack/refusals.ts";
+import { featuresOfItems } from "../../core/spec/array.ts";
 import { type DataUse, dataUseText } from "../../core/spec/data-use.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { isPlanFile, planPath, assertNoGroupFile } from "../../core/spec/group-files.ts";
@@ -13,6 +20,7 @@ import { requiring, type TaskSpec } from "../../core/spec/spec.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import { storeText } from "../files/blob-text.ts";
+import { type DataItemsDeps, listDataItems } from "./data-items.ts";
 import { pinPlan, type PinPlanDeps, pinsFor } from "./pin-plan.ts";
 import { type CheckStep, planStep, type Run, type StepInRun } from "./plan-step.ts";
 import { inStep } from "./plan-uses.ts";
@@ -22,7 +30,7 @@ import { inStep } from "./plan-uses.ts";
  * @throws the errors of `check`, naming the step
  */
 export async function planWorkflow(
-  deps: PinPlanDeps,
+  deps: PinPlanDeps & DataItemsDeps,
   run: Run,
   check: CheckStep,
 ): Promise<TaskSpec> {
@@ -39,13 +47,16 @@ export async function planWorkflow(
   let dataPins = run.context.pins ?? [];
   for (const inRun of steps) {
     const context = { ...run.context, pins: dataPins };
-    const planned = await planStep({ ...run, context }, inRun, check).catch((error: unknown) => {
-      throw inStep(error, type, inRun.step);
-    });
+    const { planned, lists } = await planWithItems(deps, { ...run, context }, inRun, check).catch(
+      (error: unknown) => {
+        throw inStep(error, type, inRun.step);
+      },
+    );
     dataPins = withPins(dataPins, allUsesOf(planned.spec));
-    for (const file of planned.spec.files.filter(isPlanFile)) nested.set(file.path, file);
+    for (const file of [...planned.spec.files.filter(isPlanFile), ...lists])
+      nested.set(file.path, file);
     const links = linksOf(inRun.step, numbers);
-    checked.push([inRun, { ...planned, ...links, spec: { ...planned.spec, files: [] } }]);
+    checked.push([inRun, { ...links, ...planned, spec: { ...planned.spec, files: [] } }]);
   }
   const { plan, kept, workflow } = await pinPlan(deps, run, pins, checked);
   assertPackable(plan);
@@ -61,10 +72,40 @@ export async function planWorkflow(
       workflow: { plan: sha256, steps: plan.length, ...workflow, ...dataOf(plan) },
     },
     ...featuresOf(plan),
-    ...(plan.some(({ pack }) => pack) ? [packsFeature] : []),
+    ...plan.flatMap(featuresOfItems),
     ...(plan.some(({ condition }) => condition === "no_failure") ? [preciseRetriesFeature] : []),
     pipelinesFeature,
   );
+}
+
+/** Like `planStep`, with what its items need. `lists` are files that the run must keep for them. */
+async function planWithItems(
+  deps: PinPlanDeps & DataItemsDeps,
+  run: Run,
+  inRun: StepInRun,
+  check: CheckStep,
+) {
+  const checked = await planStep(run, inRun, check);
+  const planned = { ...checked, ...checkedBatch(inRun, checked.spec) };
+  const { items } = inRun.step;
+  if (items?.kind !== "data") return { planned, lists: [] };
+  const listed = await listDataItems(deps, items.files, planned.spec);
+  const list = { path: planPath(listed.blob.sha256), ...listed.blob };
+  return { planned: { ...planned, items: listed.items }, lists: [list] };
+}
+
+/** A step that follows a batched one gets batches too. @throws FIELD_INVALID */
+function checkedBatch(
+  { step, target, follows }: StepInRun,
+  spec: TaskSpec,
+): Pick<PlanStep, "variablesRead"> {
+  if ((follows.at(-1) ?? step).batch === undefined) return {};
+  refuseBatch(batchConflict(step, spec));
+  const type = step.work.kind === "inline" ? step.work.type : target;
+  if (type === undefined) return {};
+  const texts = [step.creates ?? "", ...Object.values(step.templates ?? {})];
+  refuseBatch(batchMistake(type, spec.environment, texts));
+  return { variablesRead: variablesRead(type, spec.environment, texts) };
 }
 
 function featuresOf(plan: Plan): readonly string[] {
@@ -111,7 +152,7 @@ function stepsInRun(
 }
 
 function linksOf(step: Step, numbers: ReadonlyMap<string, number>): Omit<PlanStep, "spec"> {
-  const { name, condition, sensor, items, maxParallel, maxFailures, pack } = step;
+  const { name, condition, sensor, items, maxParallel, maxFailures, pack, batch } = step;
   const numberOf = (other: string): number => numbers.get(other) ?? 0;
   return {
     name,
@@ -122,5 +163,6 @@ function linksOf(step: Step, numbers: ReadonlyMap<string, number>): Omit<PlanSte
     ...(maxParallel !== undefined && { maxParallel }),
     ...(maxFailures !== undefined && { maxFailures }),
     ...(pack !== undefined && { pack }),
+    ...(batch !== undefined && { batch }),
   };
 }

@@ -219,6 +219,13 @@ const table = {
     placeholder: "A number, or auto",
     hint: "Makes very short commands faster.",
   },
+  batch: {
+    label: "Items for each command",
+    flag: "batch",
+    kind: "integer",
+    ...ofArray,
+    hint: "The command gets that many at once, and {} is one word for each.",
+  },
   everyNode: {
     label: "One member on each node",
     flag: "on-every-node",
@@ -381,7 +388,7 @@ export const sections = [
   { title: "Dependencies", names: ["after", "afterAny", "afterFailure"] },
   {
     title: "Array",
-    names: ["range", "each", "matrix", "maxParallel", "maxFailures", "pack", "everyNode"],
+    names: ["range", "each", "matrix", "maxParallel", "maxFailures", "pack", "batch", "everyNode"],
   },
   {
     title: "Advanced",

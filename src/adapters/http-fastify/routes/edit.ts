@@ -1,6 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { parseEdit } from "../../../contract/rest/edit.ts";
+import { parseNewItems } from "../../../contract/rest/group-fields.ts";
 import { emptyBody } from "../../../contract/rest/json-text.ts";
 import {
   editTask,
@@ -105,7 +106,7 @@ function serveRetry(app: FastifyInstance, deps: Deps): void {
     const control = controlFor(request, deps.control);
     const { data = {}, files: parts } = await readBody(request, deps);
     const { from = [], dryRun: isDryRun = false, force, fresh, ...rest } = checkRetry(data);
-    const { copy: isCopy, ...changes } = rest;
+    const { copy: isCopy, array, ...changes } = rest;
     const { removedFiles = [], ...fields } = parseEdit(changes);
     const files = await allUploads(control, changes, parts);
     // Even an empty list would count as a change.
@@ -119,7 +120,14 @@ function serveRetry(app: FastifyInstance, deps: Deps): void {
       submitterOf(request),
       force,
       revisionsOf(request),
-      { edit, from, isDryRun, isFresh: fresh, isCopy },
+      {
+        edit,
+        from,
+        isDryRun,
+        isFresh: fresh,
+        isCopy,
+        ...(array && { items: parseNewItems(array) }),
+      },
     );
     if (isDryRun) return { task, steps };
     return reply.header("location", `/task/${task.id}`).code(201).send({ task, steps });

@@ -11,6 +11,7 @@ import {
   typedVariable,
 } from "../../task-type/command-variables.ts";
 import type { Environment } from "../../task-type/environment.ts";
+import { markBatch } from "./batch-placeholder.ts";
 import { asText, type Braces, bracesIn, type Header, isScript } from "./braces.ts";
 import { markColumns, replaced } from "./column-placeholder.ts";
 import { shellLineWithItem, typedLine } from "./item-placeholder.ts";
@@ -20,6 +21,8 @@ export interface FillContext extends FillFields {
   readonly header: Header;
   /** Every item is a number. */
   readonly isNumeric: boolean;
+  /** Each member gets several items. */
+  readonly isBatch?: boolean;
   readonly wording: Wording;
 }
 
@@ -44,7 +47,7 @@ export function fillCommand(command: readonly string[], context: FillContext): F
 
 function filled(command: readonly string[], context: FillContext): Filled {
   const { header, isNumeric, wording } = context;
-  const words = markColumns(command, header, wording);
+  const words = (context.isBatch ? markBatch : markColumns)(command, header, wording);
   assertPlaceholdersWork(command, header, context, wording);
   const script = shellLineWithItem(words, isNumeric);
   const isFilled = script !== shellLine(command);

@@ -1,5 +1,6 @@
 import { BlanketError } from "../../errors.ts";
 import { shellWord } from "../../shell-word.ts";
+import { itemsArray } from "../../spec/batch.ts";
 import { otherLanguageOf } from "../../task-type/shebang.ts";
 import { scanShell } from "../../task-type/shell-scan.ts";
 import type { Place } from "../../task-type/shell-state.ts";
@@ -10,6 +11,10 @@ import { isScript, itemForms } from "./braces.ts";
 /** Also matches a {@link columnMark}. */
 export const fillable = new RegExp(String.raw`(${itemForms}|\{\0\w+\})`);
 
+/** Stand for `{}` and `{#}` in a batch, which has no `BLANKET_ITEM`. */
+export const itemsMark = columnMark(itemsArray);
+export const batchIndexMark = columnMark("BLANKET_INDEX");
+
 /** POSIX, because the script of `sh -c` gets them too. */
 const expansions: Readonly<Record<string, string>> = {
   "{}": "${BLANKET_ITEM}",
@@ -19,6 +24,8 @@ const expansions: Readonly<Record<string, string>> = {
   "{//}": '$(dirname -- "$BLANKET_ITEM")',
   "{/.}": '$(set -- "${BLANKET_ITEM##*/}"; printf %s "${1%.*}")',
   "{#}": "${BLANKET_INDEX}",
+  // No inner shell gets this one.
+  [itemsMark]: `\${${itemsArray}[@]}`,
 };
 
 /**
@@ -133,7 +140,7 @@ function reference(form: string, place: Place, before: string, isNumeric: boolea
       return `'${quoted}${isInAnsiQuotes(before) ? "$" : ""}'`;
     case "double":
       // The scanner reports `"$(cat {})"` as double-quoted too. The long form is one word in both.
-      return before.includes("$(") ? `\${BLANKET_ITEM+${quoted}}` : bare;
+      return before.includes("$(") ? `\${${alwaysSet(form)}+${quoted}}` : bare;
     case "backslash":
     case "dollar":
     case "comment":
@@ -141,9 +148,13 @@ function reference(form: string, place: Place, before: string, isNumeric: boolea
     case "arithmetic":
     case "subscript":
       // Bash evaluates the value of a variable there.
-      if (isNumeric || form === "{#}") return bare;
+      if (isNumeric || form === "{#}" || form === batchIndexMark) return bare;
       throw unquotable(form, "in arithmetic or an array subscript");
   }
+}
+
+function alwaysSet(form: string): string {
+  return form === batchIndexMark ? "BLANKET_INDEX" : "BLANKET_ITEM";
 }
 
 /** `\'` closes `'…'`, but not `$'…'`. */

@@ -25,7 +25,7 @@ import { hasAccount } from "../../execution/absent-accounts.ts";
 import type { NamedIndex } from "../../replica/named-index.ts";
 import { validFile, reachedTypes } from "../../submission/check-file.ts";
 import type { PinPlanDeps } from "../../submission/pin-plan.ts";
-import { arrayUploads } from "../array-input.ts";
+import { arrayUploads, retryUploads } from "../array-input.ts";
 import { fetchAllRules } from "../input-rules.ts";
 import { assertUploaded, blobsOfTasks, createOwnUploads } from "./own-uploads.ts";
 import { privateReads, type PrivateReadsDeps } from "./private-reads.ts";
@@ -54,7 +54,7 @@ export function createPeopleApi(deps: PeopleApiDeps): PeopleControl {
       return {
         ...uploads,
         ...privateReads(deps, actor, api),
-        ...(!isAdmin(actor) && changingTasks(deps, actor, api)),
+        ...(uploads && changingTasks(deps, actor, api, uploads)),
         ...changingSchedules(deps, actor, api),
         submit: async (given, by) => api.submit(await allowed(given), by),
         previewSubmission: async (given, by) => api.previewSubmission(await allowed(given), by),
@@ -168,6 +168,7 @@ function changingTasks(
   deps: PeopleApiDeps,
   actor: Actor,
   api: PersonControl,
+  uploads: UploadControl,
 ): Partial<PersonControl> {
   const own = async (id: string) => theirs(deps, actor, await deps.lookup.record(id));
   function guarded<Rest extends unknown[], Result>(
@@ -198,6 +199,7 @@ function changingTasks(
     },
     async retry(id, by, isForced, revisions, asked = {}) {
       const task = await own(id);
+      await assertUploaded(uploads, await retryUploads(deps.ports, asked));
       const rules = await rulesOf(task);
       const options = rules
         ? await allowedRetry(deps, rules, task.decided.spec, asked).catch(explainRules(rules))

@@ -23,8 +23,9 @@ import { changeUserFields, type UserFieldName } from "../../../core/spec/user-fi
 import type { TaskEdit } from "../../../core/task/edit.ts";
 import { requireBlob } from "../../groups/availability.ts";
 import type { PlansDeps } from "../../groups/plans.ts";
+import { withoutList } from "../../groups/retry/new-items.ts";
 import { defaultRule } from "../../schedules/alerts.ts";
-import { arrayUploads, arrayVariables, storedArrayInput } from "../array-input.ts";
+import { arrayUploads, arrayVariables, retryUploads, storedArrayInput } from "../array-input.ts";
 import type { InputRulesDeps } from "../input-rules.ts";
 
 export type RestrictedInputDeps = InputRulesDeps & PlansDeps;
@@ -63,7 +64,8 @@ export async function allowedRetry(
   asked: RetryOptions,
 ): Promise<RetryOptions> {
   await assertSpecAllowed(deps, rules, spec);
-  await assertEditAllowed(deps, rules, asked.edit ?? {});
+  await assertEditAllowed(deps, rules, withoutList(asked.edit ?? {}, asked.items));
+  assertInputAllowed(rules, { files: await retryUploads(deps.ports, asked) });
   const canInherit = spec.after?.some(({ ended }) => !ended) === true || hasPinnedPlan(spec);
   return { ...asked, ...(canInherit && { inherits: settable(rules) }) };
 }

@@ -23,7 +23,7 @@ import type { UploadControl } from "../../../ports/control/submit.ts";
 import type { Plans } from "../../groups/plans.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { Lookup } from "../../replication/lookup.ts";
-import { arrayUploads } from "../array-input.ts";
+import { arrayUploads, retryUploads } from "../array-input.ts";
 import { fetchAllRules } from "../input-rules.ts";
 import { assertUploaded, blobsOfTasks, createOwnUploads } from "./own-uploads.ts";
 import {
@@ -197,6 +197,7 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       const { spec } = decided;
       const rules = await fetchAllRules(deps, spec.type);
       const options = await allowedRetry(deps, rules, spec, asked);
+      await assertUploaded(restriction.uploads, await retryUploads(deps.ports, asked));
       // The data of a dependency that has ended is in the spec already.
       const awaited = (spec.after ?? []).flatMap(({ id: task, on, ended }) =>
         ended ? [] : { task, on },

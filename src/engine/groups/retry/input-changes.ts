@@ -42,7 +42,7 @@ export interface InputChanges {
   readonly isChanged: boolean;
   /** The last indexes of the members whose own files have changed. */
   readonly members: readonly number[];
-  readonly reasons: Pick<StepRetryView, "changes" | "isPrecaution">;
+  readonly reasons: Pick<StepRetryView, "changes" | "isPrecaution" | "sharesItems">;
 }
 
 const itemKeys = new Map([
@@ -101,7 +101,10 @@ function ofStep(
       : [...ofMembers(both), ...itemChanges(pair, files), ...nestedChanges(pair, files)];
   const isGuess = all.length > 0 && all.every((one: FileChange) => one.isGuess);
   const isAside = inCwd.shared.length === 0 && isPrecaution(deps, pair, whole);
-  return summary(both, all, isGuess || isAside);
+  const found = summary(both, all, isGuess || isAside);
+  const { items, uses } = pair.step;
+  const sharesItems = items?.kind === "glob" && !uses && whole.some(({ kind }) => kind === "file");
+  return sharesItems ? { ...found, reasons: { ...found.reasons, sharesItems } } : found;
 }
 
 function ofMembers({ members }: FileChanges): readonly InputChange[] {
@@ -229,6 +232,8 @@ function itemChanges(
     const found = files.filter(outputMatcher([filled(pattern, stepVariables(spec, step))]));
     if (found.length > 0) return named("file", found);
   }
+  if (step.batch !== before.batch) return named("key", ["batch"]);
+  if (items?.kind === "data" && !sameData(items, before.items)) return named("key", ["data"]);
   if (items && !("step" in items) && !sameData(items, before.items))
     return named("key", [itemKeys.get(items.kind) ?? "each"]);
   return [];

@@ -1,5 +1,6 @@
 // Which members of an array a retry keeps, if the array's items have changed.
 
+import { batched, columnsOf, rebatched } from "../../../core/group/batch/layout.ts";
 import type { Items } from "../../../core/group/items.ts";
 import { keptIndex, matchItems, mergedRanges } from "../../../core/group/moves.ts";
 import type { PlanStep } from "../../../core/group/plan.ts";
@@ -7,10 +8,42 @@ import type { Redo } from "../../../core/group/rounds.ts";
 
 const movedNamedMax = 3;
 
-/** Undefined if the two arrays are equal. */
-export function compareItems(before: Items, after: Items): Omit<Redo, "kept"> | undefined {
+interface Comparison {
+  /** What each member had. */
+  readonly before: Items;
+  /** The new items, before any `batch` is applied. */
+  readonly singles: Items;
+  /** The step's `batch`. */
+  readonly sizes: { readonly was: number | undefined; readonly now: number | undefined };
+  /** The indexes of the successful members. */
+  readonly successes: readonly number[];
+}
+
+/** What becomes of each member. Successful batches stay, and the other items get new ones. */
+export function compareMembers({
+  before,
+  singles,
+  sizes,
+  successes,
+}: Comparison): Omit<Redo, "kept"> {
+  const size = sizes.now;
+  if (size === undefined) return compareItems(before, singles);
+  const compare = (kept: readonly number[]) => {
+    const layout = rebatched({ before, kept: new Set(kept), singles, size });
+    return { ...compareItems(before, batched(singles, size, layout)), layout };
+  };
+  // If nothing has changed, a batch that failed stays too, and can resume from its checkpoint.
+  const asBefore = compare(Array.from({ length: before.count }, (_, at) => before.indexAt(at)));
+  return sizes.was === size && keepsAll(asBefore, before) ? asBefore : compare(successes);
+}
+
+/** Whether every member still has the same input and index, and there is no new one. */
+export function keepsAll({ ranges, moves, total }: Omit<Redo, "kept">, before: Items): boolean {
+  return ranges.length === 0 && !moves && total === before.count;
+}
+
+function compareItems(before: Items, after: Items): Omit<Redo, "kept"> {
   const change = matchItems(before, after);
-  if (change.ranges.length === 0 && !change.moves && after.count === before.count) return undefined;
   const old = columnsOf(before);
   const current = columnsOf(after);
   const columns = [...old, ...current].filter((one) => old.includes(one) !== current.includes(one));
@@ -22,17 +55,24 @@ export function compareItems(before: Items, after: Items): Omit<Redo, "kept"> | 
   };
 }
 
-function columnsOf(items: Items): readonly string[] {
-  return items.count === 0 ? [] : Object.keys(items.at(0).variables);
-}
-
 /** The part of an array's change that holds for the steps that follow it too. */
 export function passedOn({
   isRenumbering: _own,
   notes: _notes,
+  layout: _layout,
   ...redo
 }: Redo): Omit<Redo, "kept"> {
   return redo;
+}
+
+export function withLost(
+  change: Omit<Redo, "kept"> | undefined,
+  lost: readonly number[] | undefined,
+  total: number,
+): Omit<Redo, "kept"> | undefined {
+  if (!lost?.length) return change;
+  const ranges = [...(change?.ranges ?? []), ...lost.map((index) => [index, index] as const)];
+  return { total, ...change, ranges, isLost: true };
 }
 
 /**

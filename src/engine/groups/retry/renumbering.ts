@@ -2,12 +2,13 @@
 // @see docs/decisions/0027-members-by-item.md
 
 import { BlanketError, undefinedIf } from "../../../core/errors.ts";
-import { preciseRetriesFeature } from "../../../core/features.ts";
-import { keptIndex, renumbered } from "../../../core/group/moves.ts";
-import type { Plan } from "../../../core/group/plan.ts";
+import { itemContentsFeature, preciseRetriesFeature } from "../../../core/features.ts";
+import { type ItemChange, keptIndex, renumbered } from "../../../core/group/moves.ts";
+import type { Plan, PlanStep } from "../../../core/group/plan.ts";
 import { plannedProgress, type StepChange } from "../../../core/group/rounds.ts";
 import type { NodeId, TaskId } from "../../../core/ids.ts";
 import type { TaskRecord } from "../../../core/record/record.ts";
+import type { FileReference } from "../../../core/spec/file-reference.ts";
 import type { Progress } from "../../../core/spec/progress.ts";
 import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -28,19 +29,37 @@ export async function plannedRound(
   round: number,
 ): Promise<Progress> {
   const planned = plannedProgress(progress, changes, round);
-  const keeping = changes.filter(({ cause }) => cause === undefined);
-  if (!keeping.some(({ redo }) => redo?.isRenumbering)) return planned;
+  if (!changes.some(isRenumbering)) return planned;
   const plan = await deps.plans.of(last.decided.spec);
-  const histories = keeping.flatMap(({ was = -1, redo }) => {
-    const { name, renumberings = [] } = plan[was] ?? {};
-    const added = redo?.isRenumbering ? [{ round, ranges: redo.ranges, moves: redo.moves }] : [];
-    const history = [...renumberings, ...added];
+  const steps = changes.flatMap((change) => {
+    const step = plan[change.was ?? -1];
+    if (step === undefined || (change.cause !== undefined && !change.shelved)) return [];
+    return [[step, isRenumbering(change) ? change.redo : undefined] as const];
+  });
+  return { ...planned, renumberings: await storeRenumberings(deps, last, steps, round) };
+}
+
+function isRenumbering({ cause, redo }: StepChange): boolean {
+  return cause === undefined && redo?.isRenumbering === true;
+}
+
+/** Stores the history of each step, with the change that `round` adds to it. @throws NODE_AWAY */
+export async function storeRenumberings(
+  deps: InputsDeps,
+  group: TaskRecord,
+  steps: readonly (readonly [PlanStep, ItemChange | undefined])[],
+  round: number,
+): Promise<FileReference> {
+  const histories = steps.flatMap(([{ name, renumberings = [] }, change]) => {
+    const { ranges, moves, layout } = change ?? {};
+    // Only the newest layout is ever read.
+    const earlier = layout ? renumberings.map(({ layout: _old, ...rest }) => rest) : renumberings;
+    const history = [...earlier, ...(change ? [{ round, ranges, moves, layout }] : [])];
     return history.length > 0 ? [[name, history] as const] : [];
   });
   const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(histories));
   const file = { path: "renumberings", sha256, sizeBytes };
-  if (await replicateBlobs(deps, keepersOf(deps, last), [file]))
-    return { ...planned, renumberings: file };
+  if (await replicateBlobs(deps, keepersOf(deps, group), [file])) return file;
   const message = "the new order of the items could not be copied to a quorum; try again.";
   throw new BlanketError("NODE_AWAY", message);
 }
@@ -54,7 +73,11 @@ function keepersOf({ members, options }: InputsDeps, group: TaskRecord): readonl
 
 export function withProgress(spec: TaskSpec, progress: Progress) {
   const next = { ...spec, progress };
-  return progress.renumberings ? { ...requiring(next, preciseRetriesFeature), progress } : next;
+  const features = [
+    ...(progress.renumberings ? [preciseRetriesFeature] : []),
+    ...(progress.shelved ? [itemContentsFeature] : []),
+  ];
+  return features.length > 0 ? { ...requiring(next, ...features), progress } : next;
 }
 
 type ShowDeps = Pick<InputsDeps, "replica" | "plans"> & { readonly presenter: TaskPresenter };
@@ -72,10 +95,10 @@ export async function showRenumbered(
   const views = [...deps.presenter.showAll(records)];
   for (const [place, view] of views.entries()) {
     const member = records[place]?.decided.spec.member;
-    if (member?.step === undefined || member.index === undefined) continue;
+    if (member?.index === undefined) continue;
     const group = parent ?? member.group;
     if (!plans.has(group)) plans.set(group, await renumberedPlan(deps, group));
-    const step = plans.get(group)?.find(({ name }) => name === member.step);
+    const step = plans.get(group)?.find(({ name }) => name === (member.step ?? ""));
     const index = renumbered(step?.renumberings, member, keptIndex) ?? member.index;
     if (index !== member.index) views[place] = { ...view, index };
   }

@@ -183,6 +183,7 @@ function optionsOf(task: TaskView, typeTags: readonly string[]): Texts {
             maxParallel: group?.maxParallel,
             maxFailures: group?.maxFailures,
             pack: group?.pack,
+            batch: group?.batch?.size,
           },
         }),
   });

@@ -45,7 +45,7 @@ export function submissionOf(draft: Draft, type: FormType, now = Date.now()): Su
   if (!itemOptions.some(isSet)) {
     const ask = "Enter the items of the array: a range here, or a file of items, or a matrix.";
     if (draft.needsItems) problems["range"] = ask;
-    else if (isSet("maxParallel") || isSet("maxFailures") || isSet("pack"))
+    else if ((["maxParallel", "maxFailures", "pack", "batch"] as const).some(isSet))
       problems["range"] = `${ask} For a single task, clear the array's limits.`;
   }
   const own = read.find(({ name }) => name === "driverOptions")?.value ?? {};

@@ -339,6 +339,7 @@ function Options({ task }: Props) {
           ["Max parallel", task.group?.maxParallel],
           ["Max failures", task.group?.maxFailures],
           ["Pack", task.group?.pack],
+          ["Batch", task.group?.batch?.size],
           ["Key", codeOf(chosenKeyOf(task))],
           ["Runs in", codeOf(task.cwd)],
           ["Environment", task.hasSealedEnvironment && "The submitter’s, sealed"],
