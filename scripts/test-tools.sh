@@ -1,7 +1,7 @@
 #!/bin/sh
 # Usage: test-tools.sh NAME...
-# Names: apptainer cpython cron docker jupyter mcp nginx ntfy pbs promtool pytest python
-#   rocksdb sshd sssd training typescript wine
+# Names: apptainer cpython cron docker embedding jupyter mcp nginx ntfy pbs promtool pytest
+#   python rocksdb sshd sssd training typescript wine
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -142,6 +142,10 @@ for name; do
     # Not a devDependency: it has 54 MB, and on Linux only x64 has a prebuilt binary.
     echo '{"private": true}' >package.json
     npm install --prefix . --no-audit --no-fund --ignore-scripts @nxtedition/rocksdb@12.2.12
+    ;;
+  embedding)
+    micromamba create --quiet --yes --prefix "$PWD/env" --channel conda-forge python=3.14 >log
+    pypi env/bin/python onnxruntime==1.32.0 tokenizers==1.0.1 huggingface_hub==2.10.0
     ;;
   training)
     # 1.5 GB, so only for `npm run test:long`. PyPI's PyTorch would bring CUDA along.

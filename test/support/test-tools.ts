@@ -10,6 +10,7 @@ export async function testTool(
     | "apptainer"
     | "cron"
     | "docker"
+    | "embedding"
     | "jupyter"
     | "mcp"
     | "nginx"
