@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 
 import { startCountingProxy } from "../../../test/support/counting-proxy.ts";
 import type { TestNode } from "../../../test/support/node.ts";
+import { testTool } from "../../../test/support/test-tools.ts";
 import { inDirectory, launcher, launcherOf } from "../bench-node.ts";
 import { withCluster } from "../cluster/with-cluster.ts";
 import { run } from "../command.ts";
@@ -121,10 +122,12 @@ async function roundTrips({ url, id, out }: Sweep): Promise<readonly Row[]> {
   using proxy = await startCountingProxy(url);
   const download =
     "import sys, blanket_client as b; b.Client().task(sys.argv[1]).download(sys.argv[2])";
+  // That environment has the package's dependencies.
+  const python = join(await testTool("pytest"), "bin/python");
   const commands = {
     logs: [launcher, "logs", id],
     export: [launcher, "export", out],
-    "Python's download": ["python3", "-c", download, id, `${out}.python`],
+    "Python's download": [python, "-c", download, id, `${out}.python`],
   };
   const env = {
     ...process.env,
