@@ -30,7 +30,7 @@ const statusMsMax = 3_000;
 /** More might not fit into a command line, so Git then looks at the whole checkout. */
 const pathsMax = 100;
 
-/** The state of each source. It runs Git once for each checkout, and never rejects. */
+/** The state of each source. It reads each checkout once, and never rejects. */
 export async function gitStatesOf(
   sources: readonly GitSource[],
 ): Promise<readonly (GitState | undefined)[]> {
@@ -86,8 +86,20 @@ async function readStatus(top: string, paths: readonly string[]): Promise<GitSta
     "--ignored=matching",
     "--ignore-submodules=none",
   ];
-  const output = await gitInBackground(top, [...words, "--", ...paths], statusMsMax);
-  return output && parseStatus(listedPaths(output));
+  const [output, index] = await Promise.all(
+    [words, ["--literal-pathspecs", "ls-files", "-v", "-z"]].map((command) =>
+      gitInBackground(top, [...command, "--", ...paths], statusMsMax),
+    ),
+  );
+  if (!output || !index) return undefined;
+  const status = parseStatus(listedPaths(output));
+  const unchecked = overlookedIn(listedPaths(index)).filter((path) => existsSync(join(top, path)));
+  return status && { ...status, changed: status.changed.union(new Set(unchecked)) };
+}
+
+/** `git status` does not look at files with `skip-worktree` (S) or `assume-unchanged` (a-z). */
+function overlookedIn(lines: readonly string[]): readonly string[] {
+  return lines.filter((line) => /^[Sa-z] /.test(line)).map((line) => line.slice(2));
 }
 
 /** The number of fields before the path, by the kind of the line. See git-status(1). */

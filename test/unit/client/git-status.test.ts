@@ -72,3 +72,16 @@ test("each checkout and worktree has its own commit, and other files have none",
   writeFileSync(join(two.top, ".git/index"), "damaged");
   expect(await statesOf(join(two.top, "a b.py"))).toEqual([undefined]);
 });
+
+test.each(["--skip-worktree", "--assume-unchanged"])(
+  "an edit counts in spite of %s",
+  async (flag) => {
+    const { top, git, write, commit } = await checkout();
+    git("update-index", flag, "src/x.py");
+    write("src/x.py", "edited");
+    expect(await statesOf(join(top, "src"), join(top, "src2"))).toEqual([
+      { commit, isModified: true },
+      { commit },
+    ]);
+  },
+);
