@@ -16,10 +16,12 @@ export function resultNames(
 
 /** `Number` alone would also take a hash such as `0b11`. */
 const decimal = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+/** As PyTorch, NumPy and JAX print one number: `tensor(0.25, device='cuda:0')`. */
+const wrapped = /^[\w.]+\(([+-]?(?:nan|inf|[\d.][\d.e+-]*))(?:,.*)?\)$/;
 const ranks = { number: 0, text: 1, nan: 2, missing: 3 };
 
 function sortKey(cell: string): { readonly rank: number; readonly value: number | string } {
-  const text = cell.trim();
+  const text = wrapped.exec(cell.trim())?.[1] ?? cell.trim();
   if (text === "") return { rank: ranks.missing, value: 0 };
   if (/^[+-]?nan$/i.test(text)) return { rank: ranks.nan, value: 0 };
   if (/^[+-]?inf(?:inity)?$/i.test(text))

@@ -15,3 +15,15 @@ test.each([
 ])("sorts %s", (cells, ascending, descending) => {
   expect([sorted(cells, false), sorted(cells, true)]).toEqual([ascending, descending]);
 });
+
+test("a number that was printed as a tensor or a NumPy scalar sorts by its value", () => {
+  const cells = [
+    "tensor(-1.)",
+    "0.3",
+    "np.float32(2.5)",
+    "tensor(10.5, device='cuda:0')",
+    "a(b)",
+    "tensor(nan)",
+  ];
+  expect(sortedByCell(cells.toReversed(), (cell) => cell, false)).toEqual(cells);
+});
