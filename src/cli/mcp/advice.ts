@@ -32,8 +32,9 @@ const phrases: readonly (readonly [pattern: RegExp, replacement: string])[] = [
   [/pass -e (\w+)=VALUE, or set it in the task's `environment`/g, "set $1 in variables"],
   [
     /to send a path, name it with -f/g,
-    "name a path in files to send it, unless it is .env or .git",
+    "name a path in files to send it, unless it is a .env file or .git",
   ],
+  [/ To send what \S+ points to, add -f .*\.$/gm, ""],
   [/send them with --no-gitignore, or /g, ""],
   [/create it with (?=`blanket data put)/g, "call cluster for the names, or create it with "],
   [/`blanket ls types`/g, "the tool types"],

@@ -5,6 +5,7 @@ import { posix } from "node:path";
 
 import type { UploadFile } from "../../client/multipart.ts";
 import type { NewArray, NewTask } from "../../client/submit.ts";
+import { unfilledPlaceholder } from "../../core/group/command/braces.ts";
 import { scriptVariable } from "../../core/task-type/command-variables.ts";
 import { forAgent } from "./advice.ts";
 import { refuseKeyStores, refuseOuterScript, uploadOf } from "./local-files.ts";
@@ -14,7 +15,10 @@ export type Variables = Readonly<Record<string, unknown>>;
 
 export const commandType = "bash_task";
 
-type ItemArguments = Pick<NewArray, "matrix" | "items" | "range" | "each" | "maxParallel">;
+type ItemArguments = Pick<
+  NewArray,
+  "matrix" | "items" | "range" | "each" | "maxParallel" | "batch"
+>;
 
 export interface SubmitInput extends ItemArguments {
   readonly type?: string;
@@ -29,19 +33,25 @@ const itemsFolder = "items-of-the-array";
 /** @throws FIELD_INVALID, and the errors of a submission */
 export async function submit(call: Call, input: SubmitInput): Promise<string> {
   const { type, command, variables = {}, files = [], ...rest } = input;
-  const { matrix, items, range, each, maxParallel, ...fields } = rest;
+  const { matrix, items, range, each, maxParallel, batch, ...fields } = rest;
   if ((type === undefined) === (command === undefined)) refuse("pass either command or type.");
   const sources = Object.keys({ matrix, items, range, each }).filter((name) => name in input);
   if (sources.length > 1) refuse(`a sweep has one list of items; pass ${sources.join(" or ")}.`);
-  if (sources.length === 0 && maxParallel !== undefined)
-    refuse("maxParallel limits the members of a sweep; leave it out, or pass matrix or items.");
+  if (sources.length === 0) assertIsSingle(input);
   const [empty] = Object.entries(matrix ?? {}).find(([, values]) => values?.length === 0) ?? [];
   if (empty !== undefined)
     refuse(`${empty} in matrix has no values, so nothing would run; add some.`);
 
   const uploads = files.map((word) => uploadOf(call.directory, word));
   const itemFile = each === undefined ? undefined : itemUpload(call, each);
-  const array = { matrix, items, range, each: itemFile?.destination, maxParallel } as NewArray;
+  const array = {
+    matrix,
+    items,
+    range,
+    each: itemFile?.destination,
+    maxParallel,
+    batch,
+  } as NewArray;
   const request: NewTask = {
     ...fields,
     type: type ?? commandType,
@@ -49,6 +59,14 @@ export async function submit(call: Call, input: SubmitInput): Promise<string> {
     ...(sources.length > 0 && { array }),
   };
   return send(call, request, itemFile ? [...uploads, itemFile] : uploads);
+}
+
+/** An empty list counts as omitted, so a sweep over nothing would run once, with `{}` as text. */
+function assertIsSingle({ command = "", variables = {}, maxParallel, batch }: SubmitInput): void {
+  if ((maxParallel ?? batch) !== undefined)
+    refuse("maxParallel and batch are for a sweep; leave them out, or pass matrix or items.");
+  if (!Object.hasOwn(variables, "BLANKET_ITEM") && unfilledPlaceholder(command, []) !== undefined)
+    refuse("the command has {}, but there are no items; pass some, or write \\{} for the text.");
 }
 
 function itemUpload({ directory }: Call, each: string): UploadFile {

@@ -85,6 +85,7 @@ function inputArguments(
     ...(!caller.types && {
       each: text("A sweep with a member for each line of this local file, or each row of a .csv."),
     }),
+    batch: whole("The items for each member, so that a model is loaded once for them. {} is all."),
     maxParallel: whole("The most members that run at once."),
   };
 }

@@ -48,7 +48,7 @@ export const whole = (description: string, maximum?: number) => ({
 });
 export const taskId = { ...text("A task's id, or a unique prefix, name or key."), minLength: 1 };
 /** A string, because the integer 0 counts as omitted. */
-export const itemIndex = text('If id is a pack: the index of one of its items, such as "0".');
+export const itemIndex = text('If id is a sweep or a pack: the index of one member, such as "2".');
 
 export async function itemsIn(client: Client, pack: TaskView): Promise<readonly TaskView[]> {
   const items = await client.items(pack.id);
@@ -58,13 +58,21 @@ export async function itemsIn(client: Client, pack: TaskView): Promise<readonly 
 /** The task itself, or its item with this index. */
 export async function choose(client: Client, task: TaskView, index: string | undefined) {
   if (index === undefined) return { task, item: undefined };
-  if (task.group) refuse(`${task.id} is a group; call list with group for its members.`);
+  if (task.group) return { task: await memberAt(client, task, index), item: undefined };
   if (!task.pack) refuse(`${task.id} is not a pack; leave out index.`);
   const found =
     (await client.items(task.id)).find((item) => String(item.index) === index) ??
     refuse(`the pack has no index ${index}; call list with the group ${task.id} for its items.`);
   // A retry keeps the items that an earlier pack has finished.
   return { task: itemView(await client.task(found.task), found), item: found.index };
+}
+
+async function memberAt(client: Client, { id, group }: TaskView, index: string): Promise<TaskView> {
+  const advice = "call list with group for its members";
+  if (group?.kind !== "array" || group.pack) refuse(`${id} has steps or packs; ${advice}.`);
+  const members = await client.tasks({ parent: id, retried: false, limit: limits.listMax });
+  const found = members.find((member) => String(member.index) === index);
+  return found ?? refuse(`no member with the index ${index} was found; ${advice}.`);
 }
 
 export function inputOf(properties: object, ...required: readonly string[]): object {

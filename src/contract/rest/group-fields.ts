@@ -3,6 +3,7 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { batchConflict } from "../../core/group/batch/refusals.ts";
 import { inlineItems, paddingMistake, parseRanges } from "../../core/group/inline-items.ts";
+import { variableNameOf } from "../../core/group/item-table.ts";
 import type { NewItems } from "../../core/group/view.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { dependencyFields } from "../../core/input/task-list.ts";
@@ -173,7 +174,9 @@ function parseAxes(matrix: unknown, environment: Environment): readonly Axis[] {
   }
   return Object.entries(matrix).map(([name, values]) => {
     if (!isVariableName(name)) {
-      throw refused(`${quoted(name)} in array.matrix is not a valid variable name; ${nameAdvice}.`);
+      const close = variableNameOf(name);
+      const advice = close === "" ? nameAdvice : `write ${quoted(close)}`;
+      throw refused(`${quoted(name)} in array.matrix is not a valid variable name; ${advice}.`);
     }
     if (name.startsWith("BLANKET_")) {
       throw refused(`array.matrix sets ${name}, but the prefix BLANKET_ is reserved; rename it.`);

@@ -113,6 +113,14 @@ test.each([
   );
 });
 
+test("a sweep's member is read by its index, and a sweep without items is refused", async () => {
+  const { id } = await run({ command: "echo {}", items: ["a", "b", "c"], batch: 2 });
+  expect(await text("logs", { id, index: "2" })).toBe("c\n");
+  expect(await text("logs", { id, index: "3" })).toMatch(/^FIELD_INVALID/);
+  expect(await text("submit", { command: "echo got {}", items: [] })).toMatch(/^FIELD_INVALID/);
+  await run({ command: "find . -exec true {} +", items: [] });
+});
+
 test("an image comes whole, up to the limit", async () => {
   const png = (size: number) =>
     Buffer.concat([Buffer.from("89504e470d0a1a0a", "hex"), Buffer.alloc(size - 8, "frog!")]);
