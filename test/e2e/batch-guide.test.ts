@@ -22,6 +22,9 @@ test("the guide to batches", async () => {
   expect(await follow("Other inputs")).toContain("./render --frames 3 4\n./render --frames 5\n");
   await follow("New items for any array");
   expect(await shell.run("blanket ps --group count")).toMatch(/3 .*new\/extra\.txt\n/);
+  expect(
+    await shell.run("blanket run --data texts --each-data texts --batch 300 --dry-run -- wc {}"),
+  ).toMatch(/^wc {} {2}# texts\/000 b.txt and 299 more\nwc {} {2}# .* and 19 more\n$/);
   await follow("In a workflow");
   await follow("Read the items in any language");
 

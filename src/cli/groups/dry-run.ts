@@ -6,10 +6,16 @@ import {
   isComment,
   runsItemAsCommand,
 } from "../../core/group/command/command-list.ts";
-import { shellLineWithItem, typedLine } from "../../core/group/command/item-placeholder.ts";
+import {
+  batchIndexMark,
+  itemsMark,
+  shellLineWithItem,
+  typedLine,
+} from "../../core/group/command/item-placeholder.ts";
 import { inlineItems, numbered, parseRanges, plainItem } from "../../core/group/inline-items.ts";
 import type { Items } from "../../core/group/items.ts";
 import { counted } from "../../present/count.ts";
+import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { print, say } from "../terminal/terminal.ts";
 import type { EachFile } from "./each-file.ts";
@@ -58,9 +64,18 @@ export async function plannedOnData(
   const { stdin: _upload, ...plain } = task;
   const { count = null, items = [] } = (await client.previewSubmission(plain)).steps[0] ?? {};
   const commands = items.map((item, position) =>
-    shellLineFor(words, plainItem(item), position + 1),
+    task.array?.batch === undefined
+      ? shellLineFor(words, plainItem(item), position + 1)
+      : batchLine(words, item, position + 1),
   );
   return { count, commands };
+}
+
+function batchLine(words: readonly string[], items: string, index: number): string {
+  const typed = words.map((word) =>
+    word.replaceAll(itemsMark, "{}").replaceAll(batchIndexMark, String(index)),
+  );
+  return `${typedLine(typed)}  # ${harmless(items)}`;
 }
 
 /** As the node will store them. */
