@@ -267,6 +267,22 @@ describe("a restricted token", () => {
     expect(await codeOf(await handing(await upload("in/a", "own", studio)))).toBeUndefined();
   });
 
+  it("hands out only such uploads in a retry too", async () => {
+    const handing = async ({ sha256, path }) => ({
+      array: { uploads: "in/list" },
+      uploads: [await upload("in/list", `${sha256}  ${path}\n`, studio)],
+    });
+    const first = await handing(await upload("in/a", "own", studio));
+    const { id } = await submit({ type: "render", ...first }, studio);
+    await studio("PUT", `/task/${id}/cancel`);
+    await node.world.reaches(id, "STOPPED");
+    const retried = async (file) =>
+      (await studio("POST", `/task/${id}/retry`, await handing(file))).body;
+    expect((await retried(await upload("in/b", "only theirs"))).code).toBe("UPLOAD_INVALID");
+    expect((await retried(await upload(".bashrc", "own", studio))).code).toBe("SCOPE_EXCEEDED");
+    expect(await retried(await upload("in/b", "own", studio))).toHaveProperty("task");
+  });
+
   it("sees no groups or members of other types", async () => {
     const hidden = await submit({ type: "far", array: { range: "1-2" } });
     expect((await count(`parent=${hidden.id}`, studio)).code).toBe("TASK_UNKNOWN");
