@@ -1,4 +1,4 @@
-// Each of many reads goes through the code of the route for one task, so both follow the same rules.
+// Each read goes through the code of the route for one task, so both follow the same rules.
 
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";

@@ -18,6 +18,7 @@ import { contractRoutes } from "../../support/contract-routes.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
 import { shownTask } from "../../support/shown.ts";
+import { isChange } from "./changes.ts";
 
 const routes = await contractRoutes();
 const task = "00000001-0000-8000-8000-000000000000" as TaskId;
@@ -134,13 +135,8 @@ describe("the description of REST", () => {
 });
 
 describe("a route that changes something", () => {
-  // These have a body only because a URL is too short for their lists.
-  const readingPosts = new Set(["POST /results/archives", "POST /results/logs"]);
-  const changes = routes
-    .filter(({ method, isWebSocket }) => method !== "GET" || isWebSocket)
-    .filter(({ method, path }) => !readingPosts.has(`${method} ${path}`));
-
   it("is never open to those who may only read", () => {
+    const changes = routes.filter(isChange);
     expect(changes.length).toBeGreaterThan(10);
     expect(changes.filter(({ scope }) => scope === "read")).toEqual([]);
   });
@@ -149,7 +145,7 @@ describe("a route that changes something", () => {
     const readOnly = await startForTest({ readOnly: true });
     for (const route of routes) {
       const [status, code] = await outcome(route, {}, readOnly);
-      if (!changes.includes(route)) expect(status).not.toBe(403);
+      if (!isChange(route)) expect(status).not.toBe(403);
       else expect([route.path, status, code]).toEqual([route.path, 403, "API_READ_ONLY"]);
     }
   });
