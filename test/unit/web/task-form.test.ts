@@ -51,6 +51,7 @@ const samples = {
   maxParallel: "2",
   maxFailures: "1",
   pack: "auto",
+  batch: "50",
   everyNode: "on",
   gang: "2",
   cwd: "/srv",
