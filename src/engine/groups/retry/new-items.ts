@@ -7,6 +7,7 @@ import { hasIndex } from "../../../core/group/names-index.ts";
 import type { NewItems } from "../../../core/group/view.ts";
 import type { ArraySpec } from "../../../core/spec/array.ts";
 import { dataContents } from "../../../core/spec/data-use.ts";
+import { parseFileList } from "../../../core/spec/file-reference.ts";
 import { itemsPath } from "../../../core/spec/group-files.ts";
 import { isGang } from "../../../core/spec/kinds.ts";
 import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
@@ -21,8 +22,9 @@ import {
   type SourceDeps,
 } from "../../submission/array-source.ts";
 import type { InputsDeps } from "../inputs.ts";
+import { type PlansDeps, readOwnFile } from "../plans.ts";
 
-type Deps = InputsDeps & SourceDeps;
+type Deps = InputsDeps & PlansDeps & SourceDeps;
 
 /** The list of items is among the uploads of the edit, but no member gets it. */
 export function withoutList(edit: TaskEdit, items: NewItems | undefined): TaskEdit {
@@ -47,9 +49,23 @@ export async function withNewItems(
     const source = await readSource(deps, { items }, edit.files ?? []);
     return withSource(deps, spec, replaceable(spec, source), source);
   }
+  await assertNoItemReplaced(deps, before, edit);
   const isSame = sameData(dataContents(before.data), dataContents(spec.data));
   if (array?.items.kind !== "data" || (isSame && before.cwd === spec.cwd)) return spec;
   return withSource(deps, spec, array, { stored: array.items, total: array.total });
+}
+
+/** A member gets its own item last, so it would run with the old file. */
+async function assertNoItemReplaced(deps: Deps, spec: TaskSpec, { files = [] }: TaskEdit) {
+  if (spec.array?.items.kind !== "uploads" || files.length === 0) return;
+  const list = await readOwnFile(deps, spec, itemsPath, "the file of items");
+  const hidden = parseFileList(new TextDecoder().decode(list)).find((item) =>
+    files.some(({ path }) => item.path === path || item.path.startsWith(`${path}/`)),
+  );
+  if (hidden === undefined) return;
+  throw invalid(
+    `${hidden.path} is an item, which -f does not replace; send the items again with --each and --upload-items.`,
+  );
 }
 
 /** A table's columns were checked against the command and the token at submission. */

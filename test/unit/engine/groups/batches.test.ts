@@ -176,6 +176,17 @@ describe("an array", () => {
     expect(await current(group)).toEqual(["1:e and 1 more", "2:d"]);
   });
 
+  test("refuses an upload that an item of the same path would hide", async () => {
+    const { checksums, job, ended, script, retryWith, upload } = await start();
+    script.work = { exits: [1] };
+    const { items, files } = await checksums(named("in/a in/b"));
+    const group = await ended(await job("work", { files, array: { items } }));
+    const retry = async (path: string) =>
+      retryWith(group, { edit: { files: [await upload(path, "new")] } });
+    await expect(retry("in/a")).rejects.toMatchObject({ code: "FIELD_INVALID" });
+    await retry("run.sh");
+  });
+
   test("without batch, repeats only changed files, unless one that all may read has changed", async () => {
     const { put, job, ended, again } = await start();
     await put("texts", named("a.txt c.txt d.txt labels"));
