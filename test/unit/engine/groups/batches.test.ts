@@ -351,3 +351,17 @@ join = { command = "join", uses = [], needs = ["next"] }`;
     expect((await again(run, { from: ["split"] })).ran).toEqual(["a", "b"]);
   });
 });
+
+test.each([
+  { kind: "list", items: ["https://a.test/", "https://ada:hunter2@b.test/"] },
+  { kind: "matrix", axes: [{ name: "API_KEY", values: ["sk-0123456789abcdef0123"] }] },
+])(
+  "a batch of a $kind with a hidden value fails, because its list is not masked",
+  async (items) => {
+    const { job, ended, runs } = await start();
+    const group = await ended(await job("work", { array: { items, batch: 2 } }));
+    expect([group.state, runs]).toEqual(["ERROR", []]);
+    expect(group.reason).toContain("--secret");
+    expect(group.reason).not.toMatch(/hunter2|0123456789/);
+  },
+);
