@@ -26,7 +26,7 @@ const options = { level: 1, finishFlush: constants.Z_SYNC_FLUSH, chunkSize: 64 *
 
 /** Most tasks leave less. For so little, the thread pool and large buffers cost more than zlib. */
 const smallBytes = 16 * 1024;
-const smallOptions = { ...options, chunkSize: 2 * 1024 };
+const smallOptions = { ...options, chunkSize: 2 * 1024, windowBits: 12, memLevel: 4 };
 
 /** Random bytes in base64 shrink to three quarters, and a search for repeats gains nothing more. */
 const base64Ratio = 0.73;

@@ -133,3 +133,13 @@ describe("sorted lists", () => {
     );
   });
 });
+
+it("a time is formatted as toISOString does", async () => {
+  const times = fc.array(fc.double({ min: -6e13, max: 2.5e14, noNaN: true }), { maxLength: 4 });
+  await fc.assert(
+    fc.property(times, fc.integer({ min: -70_000, max: 70_000 }), (starts, step) => {
+      for (const time of starts.flatMap((start) => [start, start + step]))
+        expect(rfc3339(time)).toBe(new Date(time).toISOString());
+    }),
+  );
+});

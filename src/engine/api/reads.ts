@@ -32,9 +32,16 @@ export function createReader(deps: ReaderDeps, wanted: Wanted, signal: AbortSign
   const { replica, lookup } = deps;
   // A read looks at its record many times, and each look at an ended task would read the store.
   const ended = new Map<string, TaskRecord>();
+  // It also asks for the sizes of its logs many times, which stay as they are once it has ended.
+  const sizes = new Map<string, Map<string, Promise<number>>>();
+  const logSize: typeof deps.ports.files.logSize = (id, stream, attempt) => {
+    const measure = () => deps.ports.files.logSize(id, stream, attempt);
+    return sizes.get(id)?.getOrInsertComputed(`${stream} ${attempt}`, measure) ?? measure();
+  };
   const remembering = {
     ...deps,
     streamSlots: noSlots,
+    ports: { ...deps.ports, files: { ...deps.ports.files, logSize } },
     replica: { ...replica, fetch: async (id: TaskId) => ended.get(id) ?? replica.fetch(id) },
     lookup: {
       ...lookup,
@@ -47,13 +54,17 @@ export function createReader(deps: ReaderDeps, wanted: Wanted, signal: AbortSign
     const { id, item: index } = read;
     assertLoaded(deps);
     const record = await lookup.record(id);
-    if (record.decided.value.phase === "CLOSED") ended.set(id, record);
+    if (record.decided.value.phase === "CLOSED") {
+      ended.set(id, record);
+      sizes.set(id, new Map());
+    }
     try {
       if (wanted.kind === "backup") return await readForBackup(remembering, read);
       const output = index === undefined ? api : api.outputOf({ index, types: wanted.types });
       return await readOutput(output, read, wanted, signal);
     } finally {
       ended.delete(id);
+      sizes.delete(id);
     }
   };
 }
