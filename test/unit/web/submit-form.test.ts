@@ -113,10 +113,11 @@ describe("a copy of a task", () => {
     expect(problems('train "$LR"', { LR: "0.5" })).toEqual([]);
   });
 
-  it("starts from the group of a pack or of a gang's member", () => {
+  it("starts from the group of a pack, a batch or a gang's member", () => {
     const member = shownTask({ parent: "a" });
     expect(groupToCopy(member)).toBeNull();
     expect(groupToCopy({ ...member, pack: { size: 2 } })).toBe("a");
+    expect(groupToCopy({ ...member, files: [{ path: "blanket.batch" }] })).toBe("a");
     expect(groupToCopy({ ...member, defaultEnv: { BLANKET_GANG_TRY: "1" } })).toBe("a");
   });
 

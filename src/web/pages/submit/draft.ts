@@ -3,6 +3,7 @@ import { isTable } from "../../../core/input/is-table.ts";
 import { jobScriptVariable } from "../../../core/job-script/variables.ts";
 import { shownLabels } from "../../../core/schedule/imported.ts";
 import { shellWord } from "../../../core/shell-word.ts";
+import { batchItemsPath } from "../../../core/spec/batch.ts";
 import type { ListedUpload } from "../../../core/spec/file-reference.ts";
 import { isInputFile } from "../../../core/spec/group-files.ts";
 import { scriptVariable, typedVariable } from "../../../core/task-type/command-variables.ts";
@@ -60,9 +61,10 @@ export const emptyDraft: Draft = {
   hidden: new Set(),
 };
 
-/** A pack has no item of its own, and a gang's member cannot run alone: copy their group. */
-export function groupToCopy({ parent, pack, defaultEnv }: TaskView): string | null {
-  return pack !== undefined || "BLANKET_GANG_TRY" in defaultEnv ? parent : null;
+/** A pack or a batch has no single item, and a gang's member cannot run alone: copy their group. */
+export function groupToCopy({ parent, pack, files, defaultEnv }: TaskView): string | null {
+  const isBatch = files.some(({ path }) => path === batchItemsPath);
+  return isBatch || pack !== undefined || "BLANKET_GANG_TRY" in defaultEnv ? parent : null;
 }
 
 /** Copies a task, without its times and key, and without what its type supplies anyway. */
