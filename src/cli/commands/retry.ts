@@ -152,6 +152,9 @@ async function withNewItems<T>(
   }
   if (flags.each === "-" && (ids.includes("-") || flags.stdin))
     throw usage("--each - reads stdin, so nothing else can; put the items into a file.");
+  const { formatOfPath } = await import("../../core/group/item-file.ts");
+  if (formatOfPath(flags.each) === "table" && !flags["upload-items"])
+    throw usage(`${flags.each} is a table, and a retry takes only lines; submit a new array.`);
   const { readEachFile, withEachFile } = await import("../groups/each-file.ts");
   const asLines = { ...flags, "each-format": "lines" };
   const file = await readEachFile(client, { type: "bash_task" }, flags.each, asLines);

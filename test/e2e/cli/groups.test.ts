@@ -47,6 +47,9 @@ test("an array reports its failure, and keeps its order after a retry", async ()
   );
   expect(await cli.output("ps")).toMatch(/^ID.*\n.*ERROR.*sweep \(3\)\n1 ended/);
 
+  const withTable = await cli.blanket("retry", "sweep", "--each", "sheet.csv");
+  expect([withTable.code, withTable.err]).toEqual([2, expect.stringContaining("is a table")]);
+
   writeFileSync(mended, "");
   expect(await cli.output("retry", "sweep", "--wait")).toMatch(/reruns 1 of 3.*\n.*3 succeeded/);
   const [logs, members] = await Promise.all([
