@@ -4,7 +4,9 @@ import { harmless } from "./harmless.ts";
 
 /** What a retry has found in the items of its steps, in sentences. */
 export function itemLines(steps: readonly StepRetryView[]): readonly string[] {
-  const lines = steps.flatMap(({ name, members }) => {
+  const lines = steps.flatMap(({ name: step, members }) => {
+    // The only step of an array has no name.
+    const name = step || "The array";
     const { moved, usesIndex, columns } = members ?? {};
     if (columns)
       return `${name} repeats every row, because a script may read the columns that were added or removed: ${columns.join(", ")}.`;
@@ -14,7 +16,8 @@ export function itemLines(steps: readonly StepRetryView[]): readonly string[] {
     const more = moved.count > places.length ? ", …" : "";
     return `${name} keeps ${counted(moved.count, "moved member")} (${places.join(", ")}${more}).`;
   });
-  const advice =
-    "If a script reads BLANKET_INDEX, or saves a path below inputs/, repeat its step with --from STEP.";
+  const advice = steps.some(({ name }) => name === "")
+    ? "If the program reads BLANKET_INDEX, repeat them with --copy."
+    : "If a script reads BLANKET_INDEX, or saves a path below inputs/, repeat its step with --from STEP.";
   return [...lines.map(harmless), ...(steps.some(({ members }) => members?.moved) ? [advice] : [])];
 }

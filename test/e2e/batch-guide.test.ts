@@ -20,7 +20,7 @@ test("the guide to batches", async () => {
   );
   expect((await embedTwice()).get("007")).toEqual([48]);
   expect(await follow("Other inputs")).toContain("./render --frames 3 4\n./render --frames 5\n");
-  await follow("New items for any array");
+  await follow("Give an array new items");
   expect(await shell.run("blanket ps --group count")).toMatch(/3 .*new\/extra\.txt\n/);
   expect(
     await shell.run("blanket run --data texts --each-data texts --batch 300 --dry-run -- wc {}"),

@@ -114,7 +114,8 @@ const headings = {
 
 /** One line for each thing that the retry does with the steps of a run, and what has changed. */
 export function planLines(task: Retried, from: readonly string[] = []): readonly string[] {
-  if (task.group?.kind !== "workflow") return changeLines(task.steps);
+  if (task.group?.kind !== "workflow")
+    return [...changeLines(task.steps), ...itemLines(task.steps)];
   const steps = task.steps.map((step) => withPaths(step, from));
   const rows = Object.entries(headings)
     .map(([key, heading]) => ({

@@ -8,6 +8,7 @@ import { describe, expect, test } from "vitest";
 
 import { tarOf } from "../../../../src/archive/pack.ts";
 import { itemBatchesFeature } from "../../../../src/core/features.ts";
+import { itemLines } from "../../../../src/present/item-notes.ts";
 import { changeLines } from "../../../../src/present/step-changes.ts";
 import { reading, startDataCluster } from "../../../support/data-cluster.ts";
 import { range, trio } from "../../../support/group-cluster.ts";
@@ -150,13 +151,6 @@ describe("an array", () => {
     );
   });
 
-  test("masks a password in the first item of a batch", async () => {
-    const { job, ended, current } = await start();
-    const items = { kind: "list", items: ["https://ada:hunter2222@host/a", "b"] } as const;
-    const group = await ended(await job("work", { array: { items, batch: 2 } }));
-    expect(await current(group)).toEqual(["1:https://ada:***@host/a and 1 more"]);
-  });
-
   test("gives a batch only its uploads, and compares new ones by content", async () => {
     const { job, ended, checksums, runsOf, read, again, current } = await start(trio);
     const { items, files } = await checksums(named("a b c d e f"));
@@ -186,6 +180,39 @@ describe("an array", () => {
     await expect(retry("in/a")).rejects.toMatchObject({ code: "FIELD_INVALID" });
     await retry("run.sh");
   });
+
+  test("refuses an empty list, which would drop every result", async () => {
+    const { job, ended, retryWith, upload, current } = await start();
+    const group = await ended(
+      await job("work", { array: { items: { kind: "list", items: ["a"] } } }),
+    );
+    const edit = { files: [await upload("list", "\n")] };
+    await expect(
+      retryWith(group, { items: { kind: "file", path: "list" }, edit }),
+    ).rejects.toMatchObject({ code: "FIELD_INVALID" });
+    expect(await current(group)).toEqual(["1:a"]);
+  });
+
+  test.each([
+    ["echo $BLANKET_ITEM", ["new"], "The array keeps 1 moved member (2 is now 3)."],
+    ["seed=$BLANKET_INDEX", ["b", "new"], "The array names BLANKET_INDEX"],
+  ])(
+    "keeps a moved member unless its uploaded script names the index: %s",
+    async (text, ran, note) => {
+      const { job, ended, again, upload, tree } = await start();
+      const group = await ended(
+        await job("work", {
+          files: [await tree("src", { "go.sh": text, "other.sh": "$BLANKET_INDEX" })],
+          environment: { LABEL: "work", RUN: "bash ./src/go.sh" },
+          array: { items: { kind: "list", items: ["a", "b"] } },
+        }),
+      );
+      const edit = { files: [await upload("list", "a\nnew\nb\n")] };
+      const retried = await again(group, { items: { kind: "file", path: "list" }, edit });
+      expect(retried.ran).toEqual(ran);
+      expect(itemLines(retried.steps)[0]).toContain(note);
+    },
+  );
 
   test("without batch, repeats only changed files, unless one that all may read has changed", async () => {
     const { put, job, ended, again } = await start();
@@ -354,6 +381,7 @@ join = { command = "join", uses = [], needs = ["next"] }`;
 
 test.each([
   { kind: "list", items: ["https://a.test/", "https://ada:hunter2@b.test/"] },
+  { kind: "list", items: ["https://ada:hunter2@b.test/", "https://a.test/"] },
   { kind: "matrix", axes: [{ name: "API_KEY", values: ["sk-0123456789abcdef0123"] }] },
 ])(
   "a batch of a $kind with a hidden value fails, because its list is not masked",
@@ -362,6 +390,6 @@ test.each([
     const group = await ended(await job("work", { array: { items, batch: 2 } }));
     expect([group.state, runs]).toEqual(["ERROR", []]);
     expect(group.reason).toContain("--secret");
-    expect(group.reason).not.toMatch(/hunter2|0123456789/);
+    expect(JSON.stringify(group)).not.toMatch(/hunter2|0123456789/);
   },
 );
