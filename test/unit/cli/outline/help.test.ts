@@ -69,6 +69,7 @@ EXAMPLES
   blanket get 0e4f
   blanket get last results/frogs
   blanket get last out --changed
+  blanket get last sent --inputs
   blanket get 0e4f frogs.tar.gz
   blanket get 0e4f - | tar tz
   blanket get last --file out/report.csv -o -
