@@ -185,7 +185,7 @@ test("show, why and doctor report skipped ticks and failed runs", async () => {
   expect(empty).toMatchObject({ code: 4, err: expect.stringContaining("has no runs") });
   expect((await typed("blanket schedule run broken --wait --exit-code")).code).toBe(3);
   expect((await typed("blanket doctor")).out).toMatch(
-    /^note +schedules +the schedule broken is failing: its last run failed /m,
+    /^note +schedules +the schedule broken is failing: its last run failed: exit code 3 /m,
   );
   await output("blanket schedule rm slow && blanket cancel all --schedule slow -y");
 });
