@@ -201,8 +201,9 @@ describe("a node that runs as root", () => {
       fs.mkdirSync(outside);
       fs.writeFileSync(file, "private", { mode: 0o600 });
       const names = "soft blanket.order blanket.progress blanket.stdout.log";
-      const { id, out } =
-        await run(`for n in ${names}; do ln -s ${file} $n; done; ln -s ${outside} dir
+      // With output on both streams, the keeper would replace the link with the real blanket.order.
+      const { id, out } = await run(`exec 2>/dev/null
+        for n in ${names}; do ln -s ${file} $n; done; ln -s ${outside} dir
         ln ${file} hard || echo refused; mv "$PWD" "$PWD.x" || echo refused; echo own > own`);
       expect(out).toBe("refused\nrefused\n");
       const get = (path: string) => node.request("GET", `/results/${id}/${path}`);
