@@ -108,7 +108,7 @@ function otherFindings(
   const isAll = entries.length === failures?.tasks.length;
   const subject = counted(count, isAll ? "failure" : "other failure");
   const task = troubled.find(({ id }) => id === first.newest);
-  const example = task ? `: ${count === 1 ? "" : "including "}${describeFailure(task)}` : "";
+  const example = task ? `${count === 1 ? ":" : ", including"} ${describeFailure(task)}` : "";
   const text = `${subject} of the last day ${count === 1 ? "was" : "were"} not retried${example}`;
   if (count === 1) return [aboutTask("failures", text, first.newest)];
   return [{ ...onCluster("warning", "failures", text, "blanket ps -s failed --since 1d"), filter }];
