@@ -190,7 +190,10 @@ it("opens a data set only to its person, until it is shared", async () => {
   expect(await bob(run)).toContain("tabby");
   await ada("blanket data share cats --off");
   await eventually("it is closed again", () => bob(`! cat ${path}/labels && echo closed`));
-  expect(await root("blanket doctor 2>&1; true")).not.toContain("datasets");
+  // The line about failures quotes a command that was refused above.
+  const report = await root("blanket doctor 2>&1 | grep -v '^note  failures '");
+  expect(report).toMatch(/^ok +access /m);
+  expect(report).not.toContain("datasets");
   await ada("blanket data rm cats@1");
   await eventually("it is gone", () => root(`! test -e ${path} && echo gone`), 30_000);
 });
