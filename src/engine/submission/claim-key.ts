@@ -72,11 +72,11 @@ async function claimKey(
   for (let tries = 1; tries <= triesMax; tries += 1) {
     const known = await deps.replica.fetch(draft.id);
     if (known !== undefined && !deps.pendingSubmissions.has(draft.id))
-      return settleKnown(deps, known);
+      return settleKnown(deps, known, draft, voters);
     const found: TaskRecord[] = [];
     const result = await ballot(deps, voters, draft, nextRound(roundSeen), found);
     const [existing] = found;
-    if (existing !== undefined) return settleKnown(deps, existing);
+    if (existing !== undefined) return settleKnown(deps, existing, draft, voters);
     if (result.kind === "decided") {
       const winner =
         result.value.specHash === draft.decided.value.specHash
@@ -173,8 +173,18 @@ async function fetchDraft(
   return won && { ...won, chain: [{ voters, init: won.decided.value }] };
 }
 
-/** Stores a task that the key created earlier. Other nodes already have it. */
-async function settleKnown(deps: ClaimKeyDeps, record: TaskRecord): Promise<KeyClaim> {
+/**
+ * Stores a task that the key has already created. If that is `draft`, a move of the key space may
+ * have just adopted it on a single node, so it still needs a quorum.
+ */
+async function settleKnown(
+  deps: ClaimKeyDeps,
+  record: TaskRecord,
+  draft: TaskRecord,
+  voters: readonly NodeId[],
+): Promise<KeyClaim> {
+  if (record.decided.spec.nonce === draft.decided.spec.nonce)
+    return settleNew(deps, record, voters);
   await deps.merger.merge([record]);
   return settled(deps, record);
 }
