@@ -175,16 +175,16 @@ export function userFieldsView(
     retries: inEffect.retries,
     cwd: fields.cwd ?? null,
     stdin: fields.stdin ?? null,
-    ...streamFieldsView(fields),
-    ...stopFieldsView(fields),
     notify: fields.notify === undefined ? null : toNotifyView(fields.notify),
     outputs: fields.outputs ?? [],
     data: dataView(fields),
-    ...resourceFieldsView(fields),
     pool: fields.concurrency?.pool ?? null,
     driver: fields.driver ?? null,
     image: fields.image ?? null,
     driverOptions: fields.driverOptions ?? {},
+    ...streamFieldsView(fields),
+    ...stopFieldsView(fields),
+    ...resourceFieldsView(fields),
   } satisfies Record<RestFieldName, unknown>;
 }
 

@@ -23,6 +23,7 @@ import { userFieldsView } from "../spec/user-fields.ts";
 import { maskHidden, maskResult } from "../task-type/hidden-values.ts";
 import { type Masked, maskSecrets } from "../task-type/mask.ts";
 import { maskVariables, shownItem, recordedVariables } from "../task-type/run-variables.ts";
+import { attemptFields, endFields, timeText } from "./attempt-view.ts";
 import { causeOf } from "./cause-of.ts";
 import { commitsField } from "./commits.ts";
 import { deletionsField } from "./deletions.ts";
@@ -30,8 +31,8 @@ import type { GroupView } from "./group-view.ts";
 import { knownPack } from "./item-states.ts";
 import { finalOutcome } from "./late-outcome.ts";
 import type { LiveFailure } from "./shell-verdict.ts";
-import { impliedReason, isFinal, outcomeState, type TaskState } from "./state.ts";
-import type { AttemptView, CopyView, TaskView } from "./task-view.ts";
+import { impliedReason, outcomeState, type TaskState } from "./state.ts";
+import type { CopyView, TaskView } from "./task-view.ts";
 
 /** The progress that the task last reported. Kept in memory only. */
 export interface Progress {
@@ -83,6 +84,11 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
   const started = record.started[value.n];
   const outcome = value.phase === "CLOSED" ? finalOutcome(record) : record.ended[value.n];
   const shown = shownVariables(record, started, context);
+  const timeoutMs = boundedTimeout(
+    spec,
+    spec.timeoutMs ?? started?.timeoutMs ?? context.type.timeoutMs,
+  );
+  // V8 adds a plain field after a spread many times as slowly as a spread one.
   return {
     id: record.id,
     type: spec.type,
@@ -90,38 +96,64 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     ...reasonFields(record, outcome, context, shown),
     ...progressFields(context),
     ...recoveryFields(record, context),
-    tags: userTags(spec.tags),
-    requires: spec.requires ?? [],
-    resultDir: isDirectoryLost(record) ? "" : context.resultDirectory,
-    copies: copiesOf(record, context),
+    ...placeFields(record, started, context, shown),
     ...deletionsField(record, context.nodeName),
-    node: nodeOf(value, started, context),
-    defaultEnv: shown.variables,
     ...runFields(record, started, context),
-    key: spec.key ?? null,
-    attempt: value.n,
-    attempts: attemptsOf(record, outcome, context, shown),
-    ...endFields(outcome),
-    files: uploadsOf(spec),
+    ...userFieldsView(spec, { timeoutMs, retries: spec.retry.attempts - 1 }),
+    ...fileField(started, context),
+    ...driverFields(record, started, context),
+    ...attemptFields(record, outcome, context, shown),
     ...commitsField(record),
     ...(sealedEnvironmentOf(spec) && { hasSealedEnvironment: true }),
     ...secretNamesField(spec),
-    voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
-    submittedBy: spec.submittedBy,
-    owner: context.owner,
+    ...originFields(record, context),
     ...personOf(spec),
-    actions: actionsOf(record),
     ...(spec.editors && { editors: spec.editors }),
     ...scheduleFields(record, context.scheduleChanged),
     ...groupFields(record, context, shown),
     ...packFields(record),
+    ...sequelFields(record, outcome, context),
+    ...(context.kept && { kept: context.kept }),
+    ...timeFields(record, started, outcome, context),
+  };
+}
+
+function placeFields(
+  record: TaskRecord,
+  started: Started | undefined,
+  context: ViewFacts,
+  shown: Masked,
+) {
+  const { value, spec } = record.decided;
+  return {
+    tags: userTags(spec.tags),
+    requires: spec.requires ?? [],
+    resultDir: isDirectoryLost(record) ? "" : context.resultDirectory,
+    copies: copiesOf(record, context),
+    node: nodeOf(value, started, context),
+    defaultEnv: shown.variables,
+  };
+}
+
+function originFields(record: TaskRecord, context: ViewFacts) {
+  const { value, spec } = record.decided;
+  return {
+    key: spec.key ?? null,
+    files: uploadsOf(spec),
+    voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
+    submittedBy: spec.submittedBy,
+    owner: context.owner,
+    actions: actionsOf(record),
+    revision: value.rev,
+  };
+}
+
+function sequelFields(record: TaskRecord, outcome: Outcome | undefined, context: ViewFacts) {
+  return {
     result: shownResult(record, outcome?.result),
     notifications: context.notifications,
     retryOf: record.retryOf ?? null,
     retriedBy: context.retriedBy ?? null,
-    ...(context.kept && { kept: context.kept }),
-    revision: value.rev,
-    ...timeFields(record, started, outcome, context),
   };
 }
 
@@ -257,21 +289,14 @@ function shownVariables(
 /** The settings that the attempt ran with, or would run with if it has not started. */
 function runFields(record: TaskRecord, started: Started | undefined, context: ViewFacts) {
   const { spec } = record.decided;
-  const timeoutMs = boundedTimeout(
-    spec,
-    spec.timeoutMs ?? started?.timeoutMs ?? context.type.timeoutMs,
-  );
   const limitMs = timeoutMaxOn(spec);
   return {
     pid: started?.pid ?? 0,
     workerId: started?.worker ?? "",
     typeDigest: started?.typeDigest ?? context.type.digest,
-    ...userFieldsView(spec, { timeoutMs, retries: spec.retry.attempts - 1 }),
-    ...(limitMs !== undefined && { timeoutMax: limitMs / 1_000 }),
-    ...fileField(started, context),
-    ...driverFields(record, started, context),
-    ...(started?.gpus && { gpus: started.gpus }),
     addresses: record.decided.value.phase === "CLAIMED" ? addressesOf(started, context) : {},
+    ...(limitMs !== undefined && { timeoutMax: limitMs / 1_000 }),
+    ...(started?.gpus && { gpus: started.gpus }),
   };
 }
 
@@ -333,19 +358,6 @@ function timeFields(
   };
 }
 
-function endFields(outcome: Outcome | undefined) {
-  const { exitCode = null, signal = null, usage } = outcome ?? {};
-  return {
-    exitCode,
-    signal,
-    usage: usage ? { cpuMs: usage.cpuMs, memoryBytesPeak: usage.memoryBytesPeak } : null,
-  };
-}
-
-function timeText(unixMs: number | undefined): string | null {
-  return unixMs === undefined ? null : rfc3339(unixMs);
-}
-
 function seconds(unixMs: number): number {
   return Math.floor(unixMs / 1_000);
 }
@@ -354,45 +366,4 @@ function nodeOf(value: Value, started: Started | undefined, context: ViewFacts):
   if (started !== undefined) return context.nodeName(started.node);
   const owner = value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined;
   return owner === undefined ? null : context.nodeName(owner);
-}
-
-function attemptsOf(
-  record: TaskRecord,
-  last: Outcome | undefined,
-  context: ViewFacts,
-  shown: Masked,
-): readonly AttemptView[] {
-  return Object.entries(record.started).map(([number, started]) => {
-    const attempt = Number(number);
-    const isNewest = attempt === record.decided.value.n;
-    const isSuperseded = !isNewest || record.decided.value.phase === "OPEN";
-    const outcome =
-      record.ended[attempt] ?? (isNewest && isFinal(context.state) ? last : undefined);
-    // Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none.
-    const isLost = isSuperseded && outcome === undefined;
-    const stated = outcome?.reason && shown.text(outcome.reason);
-    const state = outcome ? outcomeState(outcome.kind) : context.state;
-    const reason = stated || (isLost ? whyLost(record) : attemptReason(outcome, state));
-    const cause = causeOf({ ...outcome, job: record.job ?? null, state });
-    return {
-      attempt,
-      node: context.nodeName(started.node),
-      workerId: started.worker,
-      pid: started.pid,
-      startedAt: rfc3339(started.at),
-      finishedAt: timeText(outcome?.at),
-      ...endFields(outcome),
-      reason,
-      cause: isLost ? "node-lost" : reason === null ? null : cause,
-    };
-  });
-}
-
-function attemptReason(outcome: Outcome | undefined, state: TaskState): string | null {
-  return outcome?.kind === "timedout" ? "timed out" : impliedReason(state, endFields(outcome));
-}
-
-function whyLost({ decided: { spec } }: TaskRecord): string {
-  const hasEngine = spec.driver === "docker" || spec.driver === "container";
-  return `lost with its node${hasEngine ? ", or not started because Docker was down" : ""}`;
 }
