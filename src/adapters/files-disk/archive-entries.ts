@@ -14,7 +14,7 @@ import { hasAny, type WhyExcluded } from "./exclusions.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { hasHole, isHoleMark } from "./log-holes.ts";
 import { packedFile } from "./log-reading.ts";
-import { openVisited } from "./open-result.ts";
+import { emptyFile, openVisited } from "./open-result.ts";
 import { linkTarget } from "./owner-access.ts";
 import { walkTree, type TaskTree, type Visit } from "./task-tree.ts";
 
@@ -129,7 +129,7 @@ async function fileOf(
 ): Promise<ArchiveEntry | undefined> {
   // Logs are packed without their holes, which invalidates the recorded offsets.
   if (path === logOrderName && hasHole(tree.root)) return undefined;
-  const file = await openVisited(tree, path);
+  const file = found.size === 0 ? emptyFile(found) : await openVisited(tree, path);
   if (file?.kind !== "file") return undefined;
   const { sizeBytes, read } = packedFile(tree.root, path, file, omit);
   // Blanket's own files, such as the logs, are private only to the node.

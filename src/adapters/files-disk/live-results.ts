@@ -15,7 +15,7 @@ import { isRealDirectory, placesOf } from "./live-files.ts";
 import { hasHole } from "./log-holes.ts";
 import { guardedLog, packedFile } from "./log-reading.ts";
 import { fileAt, readPart } from "./logs.ts";
-import { openResult } from "./open-result.ts";
+import { emptyFile, openResult } from "./open-result.ts";
 
 /** The live files that are served as if they were in the task's directory. */
 const servedNames = [logOrderName, ...logStreams.map(logName)].toSorted();
@@ -46,20 +46,16 @@ export async function openWithLiveFiles(
 
 async function openOwn(directory: string, name: string): Promise<ResultNode | undefined> {
   const node =
-    openLive(directory, name) ?? emptyFile(directory, name) ?? (await openResult(directory, name));
+    openLive(directory, name) ?? openEmpty(directory, name) ?? (await openResult(directory, name));
   const stream = streamOfLog(name);
   return stream && node?.kind === "file" ? guardedLog(directory, stream, node) : node;
 }
 
-/** Most tasks leave an empty log, and opening it would be most of the cost of reading the other. */
-function emptyFile(directory: string, name: string): ResultFile | undefined {
+function openEmpty(directory: string, name: string): ResultFile | undefined {
   const found = fileAt(`${directory}/${name}`);
   // A task may have replaced its directory with a link.
-  if (found?.size !== 0 || !isRealDirectory(directory)) return undefined;
-  return { kind: "file", sizeBytes: 0, modifiedAt: Math.trunc(found.mtimeMs), read: noBytes };
+  return found?.size === 0 && isRealDirectory(directory) ? emptyFile(found) : undefined;
 }
-
-async function* noBytes(): AsyncGenerator<Uint8Array> {}
 
 /** Adds the live files of a running attempt to the entries of its directory. */
 export async function* withLiveEntries(

@@ -27,7 +27,8 @@ export async function readLog(
 
 /** Call it after reading `bytes`, because the hole may have been punched during the read. */
 function untilHole(directory: string, stream: LogStream, offset: number, bytes: Uint8Array) {
-  const hole = readHole(directory, stream);
+  // A hole reads as zeros, and most logs have none.
+  const hole = bytes.includes(0) ? readHole(directory, stream) : undefined;
   if (hole === undefined || offset >= hole.to) return bytes;
   return bytes.subarray(0, Math.max(0, hole.from - offset));
 }
@@ -65,7 +66,7 @@ export function packedFile(
   omit: (omission: Omission) => void,
 ): ResultFile {
   const stream = streamOfLog(path);
-  if (stream === undefined) return file;
+  if (stream === undefined || file.sizeBytes === 0) return file;
   const log = guardedLog(directory, stream, file);
   const hole = readHole(directory, stream);
   if (hole === undefined || hole.to > file.sizeBytes) return log;

@@ -7,7 +7,7 @@ import { BlanketError, errnoOf, orUndefined } from "../../core/errors.ts";
 import { hasNul, isWithin, shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
-import type { ResultNode } from "../../ports/files.ts";
+import type { ResultFile, ResultNode } from "../../ports/files.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { isForeign } from "./other-user.ts";
 import {
@@ -56,6 +56,13 @@ export async function openVisited(tree: TaskTree, path: string): Promise<ResultN
   const read = (start = 0) => oneChunk(content.subarray(start));
   return { kind: "file", sizeBytes: found.size, modifiedAt: Math.trunc(found.mtimeMs), read };
 }
+
+/** Most tasks leave an empty log, and opening it would cost as much as reading the other. */
+export function emptyFile(found: Stats): ResultFile {
+  return { kind: "file", sizeBytes: 0, modifiedAt: Math.trunc(found.mtimeMs), read: noBytes };
+}
+
+async function* noBytes(): AsyncGenerator<Uint8Array> {}
 
 /** Not a closure, because V8 creates a prototype for each generator function. */
 async function* oneChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {

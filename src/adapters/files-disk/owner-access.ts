@@ -1,4 +1,4 @@
-import { constants, opendirSync, readlinkSync, type Stats } from "node:fs";
+import { constants, type Dir, opendirSync, readlinkSync, type Stats } from "node:fs";
 import { chmod, lstat, open, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 
@@ -70,13 +70,27 @@ export function lstatBelow(root: string, path: string): Promise<Stats> {
   return atEntry(root, path, (bytes) => lstat(bytes));
 }
 
-/** The names in a task's directory or one below it, unsorted, without links to data sets. */
-export async function* namesBelow(root: string, directory: string): AsyncGenerator<string> {
+export function openNames(place: Buffer | string): Dir {
   // Node.js supports this encoding here, but its types do not say so.
-  const options = { encoding: "buffer" as BufferEncoding };
-  const list = async (path: Buffer | string) => opendirSync(path, options);
-  const listPinned = () => withPinned(root, directory, list);
-  const opened = await asOwner(root, directory, isRoot() ? listPinned : list);
+  return opendirSync(place, { encoding: "buffer" as BufferEncoding });
+}
+
+function openAsOwner(root: string, directory: string): Promise<Dir> {
+  return asOwner(root, directory, async (path) =>
+    isRoot() ? withPinned(root, directory, async (pinned) => openNames(pinned)) : openNames(path),
+  );
+}
+
+/**
+ * The names in a task's directory or one below it, unsorted, without links to data sets. It closes
+ * `given`, which is that directory if the caller has opened it.
+ */
+export async function* namesBelow(
+  root: string,
+  directory: string,
+  given?: Dir,
+): AsyncGenerator<string> {
+  const opened = given ?? (await openAsOwner(root, directory));
   const pace = createPace();
   try {
     for (let entry = opened.readSync(); entry !== null; entry = opened.readSync()) {

@@ -16,13 +16,13 @@ import { join } from "node:path";
 
 import { bytesOf } from "../../archive/name-bytes.ts";
 import { createPace } from "../../archive/pace.ts";
-import { BlanketError, errnoOf } from "../../core/errors.ts";
+import { BlanketError, errnoOf, orUndefined } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import type { ResultNode } from "../../ports/files.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { descriptorCheck, hasProc, openDirectory, systemError } from "./other-user.ts";
-import { atEntry, namesBelow } from "./owner-access.ts";
+import { atEntry, namesBelow, openNames } from "./owner-access.ts";
 
 /** Paths are relative to `root`, and have no links in their directories. It needs no closing. */
 export interface TaskTree {
@@ -102,11 +102,22 @@ export function createTaskTree(root: string, namesMax: number = limits.archiveNa
     return atEntry(root, join(root, path), async (place) => act(place));
   }
 
+  async function names(directory: string): Promise<readonly string[]> {
+    // Its entries are examined next, through the same descriptor. `namesBelow` handles a failure.
+    const opened = hasProc() ? orUndefined(() => openNames(placeOf(`${directory}/.`))) : undefined;
+    const place = join(root, directory);
+    const found: string[] = [];
+    for await (const name of namesBelow(root, place, opened)) {
+      if (found.push(name) > namesMax) throw tooMany(shownName(place), namesMax);
+    }
+    return found.toSorted();
+  }
+
   return {
     root,
     at,
     lstat: (path) => at(path, (place) => lstatSync(place)),
-    names: (directory) => namesIn(root, join(root, directory), namesMax),
+    names,
     readSmall(path) {
       try {
         return hasProc() ? readSmall(placeOf(path), isInside) : undefined;
@@ -134,19 +145,6 @@ function readSmall(place: Place, isInside: (file: number) => boolean): SmallFile
   } finally {
     closeSync(file);
   }
-}
-
-async function namesIn(
-  root: string,
-  directory: string,
-  namesMax: number,
-): Promise<readonly string[]> {
-  const names: string[] = [];
-  for await (const name of namesBelow(root, directory)) {
-    names.push(name);
-    if (names.length > namesMax) throw tooMany(shownName(directory), namesMax);
-  }
-  return names.toSorted();
 }
 
 function tooMany(directory: string, archiveNamesMax: number): BlanketError {

@@ -36,7 +36,8 @@ export function createReader(deps: ReaderDeps, wanted: Wanted, signal: AbortSign
   const sizes = new Map<string, Map<string, Promise<number>>>();
   const logSize: typeof deps.ports.files.logSize = (id, stream, attempt) => {
     const measure = () => deps.ports.files.logSize(id, stream, attempt);
-    return sizes.get(id)?.getOrInsertComputed(`${stream} ${attempt}`, measure) ?? measure();
+    const key = `${stream} ${attempt ?? ended.get(id)?.decided.value.n}`;
+    return sizes.get(id)?.getOrInsertComputed(key, measure) ?? measure();
   };
   const remembering = {
     ...deps,
