@@ -22,7 +22,7 @@ import { type Origins, watchUploads } from "../../src/cli/results/origins.ts";
 import { type SaveDeps, saveResults } from "../../src/cli/results/save-results.ts";
 import type { Wanted } from "../../src/client/files/download.ts";
 import { linkText, listTree } from "../../src/client/files/local-tree.ts";
-import { saveDirectory } from "../../src/client/files/save-archive.ts";
+import { saveDirectory, saveListed } from "../../src/client/files/save-archive.ts";
 import { contentsOf, readSources } from "../../src/client/uploads/sources.ts";
 import { readUploads } from "../../src/client/uploads/upload-word.ts";
 import { modifiedAtOf } from "../../src/core/output/file-times.ts";
@@ -141,12 +141,14 @@ function createNode(root: string, { sent }: Origins, kind: NodeKind) {
         rest: () => Promise.reject(new Error("the connection never breaks")),
       }),
   };
-  const save: SaveDeps["save"] = (place, wanted) =>
+  const unpack: SaveDeps["save"] = (place, wanted) =>
     saveDirectory(
       async () => packArchive(entries(wanted)),
       place,
       undefined,
       (all) => wanted.copies?.complete(all, "0e4f61d2") ?? all,
     );
+  const save: SaveDeps["save"] = async (place, wanted) =>
+    (await saveListed(place, () => unpack(place, wanted))).saved;
   return { client, save };
 }

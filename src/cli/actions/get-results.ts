@@ -63,8 +63,8 @@ export async function getResults(
   // The members of a group are saved in folders, where no input came from.
   const origins = task.group ? { ...sent(), inPlace: new Map(), treesInPlace: [] } : sent();
   const filter = { exclude, environments: !origins.isSource };
-  const save = (place: string, wanted: Wanted) =>
-    saveShown(client, task, place, { ...wanted, ...filter });
+  const save = async (place: string, wanted: Wanted) =>
+    (await saveShown(client, task, place, { ...wanted, ...filter })).saved;
   const saving = { id, isGroup: task.group !== null, directory, origins, changed };
   const saved = await untilStopped(client, (signal) =>
     saveResults({ client, save, signal }, saving).catch((error: unknown) => {

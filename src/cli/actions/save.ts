@@ -1,6 +1,11 @@
 import type { Client } from "../../client/client.ts";
 import { recorded } from "../../client/files/download-record.ts";
-import { type Wanted, type Downloaded, saveTask } from "../../client/files/download.ts";
+import {
+  type Wanted,
+  type Downloaded,
+  type SavedTask,
+  saveTask,
+} from "../../client/files/download.ts";
 import { environmentNotices } from "../../client/files/environments.ts";
 import { bytesText } from "../../core/bytes.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -17,7 +22,7 @@ export async function saveShown(
   task: TaskView,
   directory: string,
   wanted: Wanted,
-): Promise<Downloaded> {
+): Promise<SavedTask> {
   const unstarted = createUnstarted();
   const saved = await observed(shortId(task.id), (observer) =>
     saveTask(client, task, directory, { ...wanted, ...observer, onUnstarted: unstarted.add }),
@@ -34,8 +39,8 @@ export async function saveRecorded(
   wanted: Wanted,
 ): Promise<Downloaded> {
   const save = () => saveShown(client, task, directory, wanted);
-  const saved = await untilStopped(client, () => recorded(directory, task, save));
-  for (const line of environmentNotices(directory)) say(harmless(line));
+  const { saved, listing } = await untilStopped(client, () => recorded(directory, task, save));
+  for (const line of environmentNotices(listing)) say(harmless(line));
   return saved;
 }
 

@@ -14,7 +14,7 @@ import {
 import type { Downloaded, Wanted } from "../../client/files/download.ts";
 import { environmentNotices } from "../../client/files/environments.ts";
 import { repositoryOf } from "../../client/files/git-files.ts";
-import { lookAt, namesIn, stagingPrefix } from "../../client/files/local-tree.ts";
+import { listTree, lookAt, namesIn, stagingPrefix } from "../../client/files/local-tree.ts";
 import { inTurn } from "../../client/files/turn.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shortId } from "../present/short-id.ts";
@@ -114,7 +114,7 @@ async function saveThrough(
     if (earlier === undefined && origins.isLeftOut) adoptAll(destination);
     try {
       const downloaded = dropEnvironments(destination, origins.isSource, arrived);
-      const environments = environmentNotices(staging);
+      const environments = environmentNotices(listTree(staging, "."));
       const merged = await mergeDownload({ destination, origins, copies, comparer, isWhole });
       const isInput = inputMatcher(origins, copies, changed);
       const setAside = isGroup ? setAsideOtherGroups(destination, id, isInput) : undefined;

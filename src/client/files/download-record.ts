@@ -22,7 +22,7 @@ import { dirname, isAbsolute, join, posix, resolve } from "node:path";
 import { orUndefined } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { isGitIndex, isGitObject } from "./git-files.ts";
-import { hashNow, listTree, lookAt, namesIn, realPathOf } from "./local-tree.ts";
+import { hashNow, type Listing, lookAt, namesIn, realPathOf } from "./local-tree.ts";
 
 /** A `backup` is not a result under its own name, so no later run can lack it or replace it. */
 export type Role = "result" | "backup";
@@ -254,7 +254,7 @@ export function recordDirectories(
 }
 
 /** Runs a download into a new or empty directory, and records all that is in it afterwards. */
-export async function recorded<T>(
+export async function recorded<T extends { readonly listing: Listing }>(
   directory: string,
   task: Pick<TaskView, "id" | "group">,
   save: () => Promise<T>,
@@ -263,8 +263,8 @@ export async function recorded<T>(
   const saved = await save();
   const describe = createDescribe(task.group ? task.id : undefined);
   const record: DownloadRecord = new Map();
-  for (const [path, found] of orUndefined(() => listTree(directory, ".")) ?? [])
-    if (path !== ".") record.set(path, describe(`${directory}/${path}`, found, "result"));
+  for (const [path, found] of saved.listing)
+    record.set(path, describe(`${directory}/${path}`, found, "result"));
   recordDirectories(record, directory, missing);
   writeRecord(directory, record);
   return saved;

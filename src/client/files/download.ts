@@ -28,14 +28,10 @@ import { environmentNotices } from "./environments.ts";
 import { checkExclude, withoutExcluded } from "./exclude.ts";
 import { fetchForDirectory } from "./fetch.ts";
 import { createItemsTable, type ItemSource, itemsTableName } from "./items-table.ts";
+import type { Listing } from "./local-tree.ts";
 import { readAhead } from "./read-ahead.ts";
 import type { ResultRequests } from "./results.ts";
-import {
-  makeEmptyDirectory,
-  removeDownload,
-  saveDirectory,
-  isArchiveName,
-} from "./save-archive.ts";
+import { isArchiveName, saveDirectory, saveListed } from "./save-archive.ts";
 import { savePack } from "./save-pack.ts";
 import { orStoredOutputs } from "./stored-outputs.ts";
 
@@ -44,6 +40,11 @@ export type FileSource = OutputSource & ResultRequests & ItemSource;
 export interface Downloaded extends Unpacked {
   /** For a group, the number of folders: one for each member that has files. */
   readonly members?: number;
+}
+
+export interface SavedTask {
+  readonly saved: Downloaded;
+  readonly listing: Listing;
 }
 
 export interface DownloadOptions extends Observer {
@@ -91,11 +92,12 @@ export async function downloadTask(
     options.onNotice?.({ kind: "skipped", message: `left out ${path}: ${why}` });
   const onUnstarted = ({ path }: Leaf) => leftOut(path.join("/"), "it has not run");
   const wanted = { ...options, step, onUnstarted };
-  const saved = await recorded(directory, task, () => saveTask(client, task, directory, wanted));
+  const save = () => saveTask(client, task, directory, wanted);
+  const { saved, listing } = await recorded(directory, task, save);
   for (const { path, reason } of saved.omissions?.named ?? []) leftOut(path, reason);
   const unnamed = saved.leftOut - (saved.omissions?.named.length ?? 0);
   if (unnamed > 0) leftOut(`${countText(unnamed)} more`, "there are too many to name");
-  for (const message of environmentNotices(directory, excludeOption))
+  for (const message of environmentNotices(listing, excludeOption))
     options.onNotice?.({ kind: "warning", message });
   refuseLosses(saved.omissions);
   return saved;
@@ -111,17 +113,17 @@ export async function saveTask(
   task: TaskView,
   directory: string,
   wanted: Wanted,
-): Promise<Downloaded> {
+): Promise<SavedTask> {
   const { attempt, outputs } = wanted;
   if (task.group) {
     refuseFlags({ attempt }, ["attempt"], "applies to one task, not to a group");
-    return saveGroup(client, task, directory, wanted);
+    return saveListed(directory, () => saveGroup(client, task, directory, wanted));
   }
   if (task.outputs.length === 0) {
     const why = `finds nothing, because ${task.id.slice(0, shortIdDigits)} declares no outputs; leave it out`;
     refuseFlags({ outputs }, ["outputs"], why);
   }
-  return saveOne(client, { task }, directory, wanted);
+  return saveListed(directory, () => saveOne(client, { task }, directory, wanted));
 }
 
 function partOf({ changed = false, exclude = [], environments = true, copies }: Wanted) {
@@ -155,7 +157,7 @@ function saveOne(
 }
 
 /**
- * Downloads each member's directory into a folder of its own, inside a new or empty `directory`. A
+ * Downloads each member's directory into a folder of its own, inside the empty `directory`. A
  * member whose files are unavailable counts as an omission that is a loss.
  * @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
@@ -165,7 +167,6 @@ async function saveGroup(
   directory: string,
   { step, onProgress, onUnstarted, ...wanted }: Wanted,
 ): Promise<Downloaded> {
-  const isThere = await makeEmptyDirectory(directory);
   const omitted = createOmissionList();
   const sum = { members: 0, files: 0, bytes: 0 };
   const rows: string[] = [];
@@ -216,15 +217,10 @@ async function saveGroup(
     onProgress?.({ phase: "members", done: sum.members });
   }
 
-  try {
-    await eachAtOnce(withTarballs(client, downloads(), wanted), save);
-    const tsv = rows.length > 0 ? `folder\tstate\titem\n${rows.join("")}` : undefined;
-    await saveTable(join(directory, "items.tsv"), tsv);
-    await saveTable(join(directory, itemsTableName), await table.text(client, wanted));
-  } catch (error) {
-    await removeDownload(directory, isThere);
-    throw error;
-  }
+  await eachAtOnce(withTarballs(client, downloads(), wanted), save);
+  const tsv = rows.length > 0 ? `folder\tstate\titem\n${rows.join("")}` : undefined;
+  await saveTable(join(directory, "items.tsv"), tsv);
+  await saveTable(join(directory, itemsTableName), await table.text(client, wanted));
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
 }

@@ -6,7 +6,7 @@ import { bytesText } from "../../core/bytes.ts";
 import { shownName } from "../../core/file-name.ts";
 import { environmentMarkers, isExcludable } from "../../core/output/exclude.ts";
 import { countText } from "../../present/count.ts";
-import { listTree } from "./local-tree.ts";
+import { type Listing, listTree } from "./local-tree.ts";
 
 /** The file that makes `place` a virtual environment, if any. `place` may be a link to one. */
 export function markerOf(place: string): string | undefined {
@@ -25,11 +25,20 @@ export function excludableIn(directory: string, parent: string) {
     .filter(({ path }) => isExcludable(path));
 }
 
-function environmentsIn(directory: string, parent: string): readonly string[] {
-  return excludableIn(directory, parent).flatMap(({ path, isDirectory }) => {
-    if (!isDirectory) return [];
-    return markerOf(`${directory}/${path}`) ? path : environmentsIn(directory, path);
-  });
+/** The size of each outermost environment below the top, by its path. */
+function environmentsIn(listing: Listing): ReadonlyMap<string, number> {
+  const sizes = new Map<string, number>();
+  const environmentOf = new Map<string, string>();
+  for (const [path, found] of listing) {
+    const outer = environmentOf.get(posix.dirname(path));
+    if (found.isFile() && outer !== undefined)
+      sizes.set(outer, (sizes.get(outer) ?? 0) + found.size);
+    if (!found.isDirectory()) continue;
+    const isMarked = environmentMarkers.some((marker) => listing.has(`${path}/${marker}`));
+    if (outer !== undefined || (isMarked && isExcludable(path)))
+      environmentOf.set(path, outer ?? path);
+  }
+  return sizes;
 }
 
 function excludeFlag(name: string): string {
@@ -37,15 +46,12 @@ function excludeFlag(name: string): string {
 }
 
 /** Names the environments in a download, with one line for all that have the same name. */
-export function environmentNotices(directory: string, optionFor = excludeFlag): readonly string[] {
-  const groups = [
-    ...Map.groupBy(environmentsIn(directory, ".").toSorted(), (path) =>
-      posix.basename(path),
-    ).values(),
-  ];
-  return groups.map((paths) => {
+export function environmentNotices(listing: Listing, optionFor = excludeFlag): readonly string[] {
+  const sizes = environmentsIn(listing);
+  const groups = Map.groupBy([...sizes.keys()].toSorted(), (path) => posix.basename(path));
+  return [...groups.values()].map((paths) => {
     const first = shownName(paths[0] ?? "");
-    const size = bytesText(paths.reduce((sum, one) => sum + measureTree(directory, one).bytes, 0));
+    const size = bytesText(paths.reduce((sum, one) => sum + (sizes.get(one) ?? 0), 0));
     const option = optionFor(posix.basename(first));
     return paths.length === 1
       ? `downloaded the virtual environment ${first} (${size}); ${option} leaves it out`

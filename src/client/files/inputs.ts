@@ -19,8 +19,9 @@ export function inputRequests(http: Http): InputRequests {
   return {
     inputsArchive,
     async downloadInputs(id, directory) {
-      const { saveDirectory } = await import("./save-archive.ts");
-      const { files, bytes, omissions } = await saveDirectory(() => inputsArchive(id), directory);
+      const { saveDirectory, saveListed } = await import("./save-archive.ts");
+      const save = () => saveDirectory(() => inputsArchive(id), directory);
+      const { files, bytes, omissions } = (await saveListed(directory, save)).saved;
       const [first] = omissions?.named ?? [];
       if (first === undefined) return { files, bytes };
       const message = `${directory} lacks ${omissions?.count} of the inputs, such as ${first.path} (${first.reason}); save them as a tarball instead.`;

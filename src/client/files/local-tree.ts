@@ -21,6 +21,9 @@ import { isGitIndex, withoutStatCache } from "./git-files.ts";
 /** The start of the name of a download that is not complete. */
 export const stagingPrefix = ".blanket-download-";
 
+/** The entries of a directory, by relative path, each directory before its contents. */
+export type Listing = ReadonlyMap<string, Stats>;
+
 const blockingBytesMax = 1024 * 1024;
 
 /** Does not follow a link in the last component. */
@@ -55,8 +58,8 @@ export function linkText(place: string): string {
   return nameOf(readlinkSync(bytesOf(place), "buffer"));
 }
 
-/** `path` and everything below it, each directory before its contents. Follows no link. */
-export function listTree(directory: string, path: string): ReadonlyMap<string, Stats> {
+/** `path` and everything below it. Follows no link. */
+export function listTree(directory: string, path: string): Listing {
   const listed = new Map<string, Stats>();
   const paths = [path];
   for (const one of paths) {

@@ -12,6 +12,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { outputMatcher } from "../../core/output/select.ts";
 import { invalidFlag } from "../../present/invalid-flag.ts";
+import type { Listing } from "./local-tree.ts";
 
 /** Starts the download. Called only after the destination is known to be usable. */
 export type Ask = () => Promise<AsyncIterable<Uint8Array>>;
@@ -57,26 +58,43 @@ export function savePrivateBytes(bytes: Uint8Array, path: string): void {
 }
 
 /**
- * Unpacks into a new or empty directory, so it never overwrites the user's files. Leaves nothing
- * behind on failure. With `outputs`, saves only what they name. `complete` adds content that the
- * tarball lacks. `topOf` names the folder that a link must stay in.
+ * Runs a whole download, which `save` puts into a new or empty directory. Afterwards nothing in it
+ * is dated in the future, as it would be if a node's clock is ahead of this one.
  * @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
-export async function saveDirectory(
+export function saveListed<T>(
+  directory: string,
+  save: () => Promise<T>,
+): Promise<{ readonly saved: T; readonly listing: Listing }> {
+  return inEmptyDirectory(directory, async () => ({
+    saved: await save(),
+    listing: await backdateTree(directory, (found) => found),
+  }));
+}
+
+/**
+ * Unpacks one tarball of a download into a new or empty directory. With `outputs`, saves only what
+ * they name. `complete` adds content that the tarball lacks. `topOf` names the folder that a link
+ * must stay in. @throws COMMAND_INVALID, DOWNLOAD_FAILED
+ */
+export function saveDirectory(
   ask: () => Promise<Tarball>,
   directory: string,
   outputs?: readonly string[],
   complete = (entries: AsyncIterable<TarEntry>) => entries,
   topOf?: (link: string) => string,
 ): Promise<Unpacked> {
+  return inEmptyDirectory(directory, async () => {
+    const entries = complete(readTarball(await ask()));
+    return unpackEntries(outputs ? onlyOutputs(entries, outputs) : entries, directory, { topOf });
+  });
+}
+
+/** Never overwrites the user's files, and leaves nothing behind on failure. */
+async function inEmptyDirectory<T>(directory: string, save: () => Promise<T>): Promise<T> {
   const isThere = await makeEmptyDirectory(directory);
   try {
-    const entries = complete(readTarball(await ask()));
-    const wanted = outputs ? onlyOutputs(entries, outputs) : entries;
-    const unpacked = await unpackEntries(wanted, directory, { topOf });
-    // The node's clock may be ahead of this one.
-    await backdateTree(directory, () => undefined);
-    return unpacked;
+    return await save();
   } catch (error) {
     await removeDownload(directory, isThere);
     throw failed(directory, error);
