@@ -146,8 +146,9 @@ test("a job that prints its command and its variables leaks none of them", async
     await cli.blanket("schedule", "run", each, "--wait");
     const [{ id }] = await read(`/task/?schedule=${each}`);
     await delivered(id, 3);
-    const log = expect.stringMatching(/DB_PASSWORD=\*{3}[^]*\+ .*ls .*\nls: invalid option/);
-    expect(bodiesFor(id)).toMatchObject([{ program: "true", log }]);
+    // Two pipes cannot show the order of lines that follow each other this quickly.
+    for (const part of [/DB_PASSWORD=\*{3}/, /\+ .*ls .*\n[^]*ls: invalid option/])
+      expect(bodiesFor(id)).toMatchObject([{ program: "true", log: expect.stringMatching(part) }]);
   }
   expect(JSON.stringify([http.requests, smtp.mails.slice(mailsBefore)])).not.toMatch(
     new RegExp(`MARK|${name}|3fa94c`),
