@@ -73,8 +73,6 @@ const flaws = [
 
 /** Some flaws show only in certain clusters. Their search starts at a seed that draws one. */
 const firstSeeds: Readonly<Record<string, string>> = {
-  // A single machine.
-  "busiest-first": "183",
   // A machine that runs an old release.
   "old-release-admitted": "8",
   // A contest on two machines, and on one.

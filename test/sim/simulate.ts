@@ -109,8 +109,8 @@ const installed: Partial<Record<Mode, readonly SimType[]>> = {
   disasters: [...workflowNames, ...pooledTypes],
 };
 
-/** Lives through one seed. */
-export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Life> {
+/** Lives through one seed. `size` replaces the number of machines that it would draw. */
+export function simulate(seed: number, mode: Mode, isTraced = false, size?: number): Promise<Life> {
   if (mode === "lab") {
     const lab = createLab(seed, isTraced);
     return witness(lab.world, () => runLab(lab));
@@ -118,7 +118,8 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
   if (mode === "data") return simulateData(seed, isTraced);
   const plainTypes = typesOf[mode];
   const moreTypes = installed[mode] ?? plainTypes;
-  const world = createWorld(seed, isTraced, undefined, moreTypes, additionsOf(seed));
+  const additions = { ...additionsOf(seed), ...(size !== undefined && { sizes: [size] }) };
+  const world = createWorld(seed, isTraced, undefined, moreTypes, additions);
   const users = createUsers(world, variations[mode], plainTypes);
   const isOver = (): boolean => world.judge.finding() !== undefined;
   return witness(world, async () => {

@@ -4,7 +4,7 @@ import { constants, getPriority, setPriority } from "node:os";
 import process from "node:process";
 
 import type { FindingKind } from "../judge/finding.ts";
-import { plantBug } from "../planted/bugs.ts";
+import { bugs, plantBug } from "../planted/bugs.ts";
 import type { Life } from "../simulate.ts";
 import type { Order } from "./order.ts";
 
@@ -48,8 +48,9 @@ for (let number = index; number < order.seeds; number += order.workers) {
 }
 process.disconnect();
 
-function live(seed: number, { story, mode, isTraced }: Order): Promise<Life> {
-  return story === undefined ? simulate(seed, mode, isTraced) : tellStory(story, seed, isTraced);
+function live(seed: number, { story, mode, isTraced, bug = "" }: Order): Promise<Life> {
+  if (story !== undefined) return tellStory(story, seed, isTraced);
+  return simulate(seed, mode, isTraced, bugs[bug]?.machines);
 }
 
 /** With the place in the source where an exception is behind it. */

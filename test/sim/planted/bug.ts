@@ -10,6 +10,8 @@ export interface Bug {
   readonly story?: string;
   /** The mode that shows it, if the default does not. */
   readonly mode?: Mode;
+  /** The size of the only clusters that show it. Every seed then has that size. */
+  readonly machines?: number;
 }
 
 /** `text` stands exactly once in `file`, and is replaced by `fault` when that is loaded. */

@@ -14,6 +14,7 @@ export const shareBugs: Bugs = {
     ],
   },
   "busiest-first": {
+    machines: 1,
     what: "a free slot goes to the owner who has had the latest one (F71, F72)",
     changes: [
       {
