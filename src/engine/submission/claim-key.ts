@@ -33,8 +33,15 @@ interface ClaimKeyDeps {
 export type KeyClaim =
   /** The key's task, new or existing, is stored here and on a quorum of its voters. */
   | { readonly kind: "settled"; readonly record: TaskRecord }
-  /** The key cannot be decided now. `mayBeMoving`: its voters are reachable, but did not vote. */
-  | { readonly kind: "held"; readonly reason: string; readonly mayBeMoving?: true };
+  /** The key cannot be decided now. */
+  | {
+      readonly kind: "held";
+      readonly reason: string;
+      /** Its voters are reachable, but did not vote. */
+      readonly mayBeMoving?: true;
+      /** A quorum has accepted the task's draft, and would create the task from that. */
+      readonly isAccepted?: true;
+    };
 
 /** Ballots to try before reporting `held`. Other nodes may be competing for the same key. */
 const triesMax = 6;
@@ -82,8 +89,11 @@ async function claimKey(
         result.value.specHash === draft.decided.value.specHash
           ? draft
           : await fetchDraft(deps, voters, draft, result.value.specHash);
-      if (winner !== undefined)
-        return settleNew(deps, takeover === 0 ? winner : { ...winner, takeover }, voters);
+      if (winner !== undefined) {
+        const record = takeover === 0 ? winner : { ...winner, takeover };
+        const claim = await settleNew(deps, record, voters);
+        return claim.kind === "held" ? { ...claim, isAccepted: true } : claim;
+      }
     }
     ({ roundSeen } = result);
     const waitMs = backoffMs * tries * (0.5 + ports.random.float());

@@ -122,6 +122,8 @@ async function decideKey(
   const arrived = await replica.fetch(id);
   if (arrived !== undefined) {
     const created = arrived.decided.spec.nonce === spec.nonce;
+    // A move of the key space may have adopted the draft on this node alone.
+    if (created && !claim.isAccepted) throw keyUndecided(spec, claim.reason);
     return { record: requireMatch(deps, arrived, keyed), created };
   }
   const reason = `its key cannot be decided now: ${claim.reason}`;
