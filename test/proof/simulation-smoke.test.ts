@@ -74,7 +74,7 @@ const flaws = [
 /** Some flaws show only in certain clusters. Their search starts at a seed that draws one. */
 const firstSeeds: Readonly<Record<string, string>> = {
   // A machine that runs an old release.
-  "old-release-admitted": "8",
+  "old-release-admitted": "36",
   // A contest on two machines, and on one.
   "all-keep-room": "103",
   "no-room-kept": "33",
