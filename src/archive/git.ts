@@ -1,6 +1,9 @@
 // Asks the user's own Git, which knows the index and every source of patterns.
 
-import { execFile, spawnSync } from "node:child_process";
+import { execFile, type ExecFileException, spawnSync } from "node:child_process";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { promisify } from "node:util";
 
 import { nameOf } from "./name-bytes.ts";
 
@@ -18,19 +21,44 @@ export function git(cwd: string, words: string) {
   return spawnSync("git", [...settings, ...words.split(" ")], options);
 }
 
-/** The output, or undefined if Git is missing, fails or takes too long. */
-export function gitInBackground(
-  cwd: string,
+/** Runs Git in the checkout at `top`. Rejects with an error whose message is the cause. */
+export async function gitInBackground(
+  top: string,
   words: readonly string[],
   timeoutMs: number,
-): Promise<Buffer | undefined> {
-  const options = { cwd, env: gitEnvironment(), maxBuffer: Infinity, timeout: timeoutMs };
-  const output = new Promise<Buffer>((resolve, reject) => {
-    execFile("git", [...settings, ...words], { ...options, encoding: "buffer" }, (error, stdout) =>
-      error ? reject(error) : resolve(stdout),
-    );
-  });
-  return output.catch(() => undefined);
+): Promise<Buffer> {
+  // Git would pass over a damaged repository, and report on the one around it.
+  const env = { ...gitEnvironment(), GIT_CEILING_DIRECTORIES: dirname(top) };
+  // The option `timeout` would cut the output, and still report success if Git has just ended.
+  const signal = AbortSignal.timeout(timeoutMs);
+  const options = { cwd: top, env, signal, maxBuffer: Infinity, encoding: "buffer" } as const;
+  try {
+    return (await promisify(execFile)("git", [...settings, ...words], options)).stdout;
+  } catch (error) {
+    const { code, signal: killer, stderr } = error as ExecFileException;
+    const complaint = String(stderr ?? "")
+      .trim()
+      .replaceAll(/\s+/g, " ");
+    const failure = complaint || `git failed with ${code ?? killer}`;
+    const why = code === "ABORT_ERR" ? `git took over ${timeoutMs / 1_000} s` : failure;
+    throw new Error(code === "ENOENT" ? "git is not on the PATH" : why, { cause: error });
+  }
+}
+
+/**
+ * The top of the checkout that has this real directory. Searches as Git does: upwards, on one file
+ * system, and up to the first `.git` that is a file. See gitrepository-layout(5).
+ */
+export function checkoutOf(directory: string): string | undefined {
+  const place = join(directory, ".git");
+  if (statSync(place, { throwIfNoEntry: false })?.isFile()) {
+    const target = /^gitdir: (.+)/.exec(readFileSync(place, "utf8"))?.[1];
+    return target && existsSync(resolve(directory, target, "HEAD")) ? directory : undefined;
+  }
+  if (["HEAD", "objects", "refs"].every((name) => existsSync(join(place, name)))) return directory;
+  const parent = dirname(directory);
+  if (parent === directory || statSync(parent).dev !== statSync(directory).dev) return undefined;
+  return checkoutOf(parent);
 }
 
 /** Git composes names on macOS, where the disk may not. So compare them with `normalize()`. */

@@ -5,6 +5,7 @@ import { automaticKeyOf, isAutomaticKey } from "../core/spec/automatic-key.ts";
 import { formatGitHeader } from "../core/spec/git-state.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { requestOf } from "./api/call.ts";
+import type { Observer } from "./api/observer.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
@@ -88,19 +89,24 @@ export async function submitTask(
   signal?: AbortSignal,
 ): Promise<SubmittedTask> {
   const { cwdId, ...task } = withKey(given, http);
-  const cwdGit = await gitOfOwnDirectory(task);
+  const notices: string[] = [];
+  const cwdGit = await gitOfOwnDirectory(task, {
+    onNotice: ({ message }) => notices.push(message),
+  });
   const headers = {
     ...(cwdId !== undefined && { "blanket-cwd-id": cwdId }),
     ...(cwdGit && { "blanket-cwd-git": formatGitHeader(cwdGit) }),
   };
   const request = requestOf("POST /task/", {}, bodyOf(task), timeoutFor(task));
-  return readAnswer(http.url, await sendKeyed(http, { ...request, headers, signal }, [task]));
+  const answer = await sendKeyed(http, { ...request, headers, signal }, [task]);
+  const submitted = readAnswer(http.url, answer);
+  return { ...submitted, warnings: [...notices, ...submitted.warnings] };
 }
 
 /** Only `--here` runs in this very directory. Any other `cwd` may be a node's own copy. */
-async function gitOfOwnDirectory({ cwd, here, sealedEnvironment }: NewTask) {
+async function gitOfOwnDirectory({ cwd, here, sealedEnvironment }: NewTask, observer: Observer) {
   if (!(here || sealedEnvironment) || cwd !== process.cwd()) return undefined;
-  return (await import("./uploads/git-status.ts")).gitStateAround(cwd);
+  return (await import("./uploads/git-status.ts")).gitStateAround(cwd, observer);
 }
 
 /** Sends a submission. Retries transient failures only if every task has an idempotency key. */

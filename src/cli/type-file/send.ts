@@ -65,7 +65,9 @@ export async function sendTypeFile(client: Client, path: string): Promise<TypeFi
   const explain = (error: unknown) => explained(error, path);
   const [{ keepsGit }, git] = await Promise.all([
     sendMissing(client, parts),
-    commitOfAll([path, ...includes.values()]),
+    commitOfAll([path, ...includes.values()], {
+      onNotice: ({ message }) => sayWarnings([message]),
+    }),
   ]);
   const listed = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
   const uploads = keepsGit ? withCommits(listed, new Map([[submittedFilePath, git]])) : listed;

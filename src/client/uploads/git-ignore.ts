@@ -1,7 +1,7 @@
-import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { join } from "node:path";
 
-import { git, listedPaths } from "../../archive/git.ts";
+import { checkoutOf, git, listedPaths } from "../../archive/git.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Observer } from "../api/observer.ts";
 
@@ -17,7 +17,7 @@ export function ignoredByGit(
 ): readonly string[] | undefined {
   const listed = git(directory, "ls-files -z --others --ignored --exclude-standard --directory");
   if (listed.error !== undefined) {
-    if (existsSync(join(directory, ".git")) || !isInRepository(realpathSync(directory))) return;
+    if (existsSync(join(directory, ".git")) || !checkoutOf(realpathSync(directory))) return;
     throw unknownPatterns(directory, "git cannot be run");
   }
   const paths = listedPaths(listed.stdout);
@@ -25,29 +25,13 @@ export function ignoredByGit(
   if (listed.status === 0 && paths.join() !== "./")
     return paths.filter((path, at) => !(path.endsWith("/") && paths[at + 1]?.startsWith(path)));
   // Git exits with the same code for every failure.
-  if (listed.status !== 0 && !isInRepository(realpathSync(directory))) return undefined;
+  if (listed.status !== 0 && !checkoutOf(realpathSync(directory))) return undefined;
   // Some versions of git fail below an ignored directory.
   if (listed.status !== 0 && git(directory, "check-ignore -q .").status !== 0)
     throw unknownPatterns(directory, String(listed.stderr).trim().replaceAll(/\s+/g, " "));
   const message = `git ignores all of ${directory}, so only the ignore files inside it apply.`;
   onNotice?.({ kind: "warning", message });
   return undefined;
-}
-
-/**
- * Searches as Git does: upwards, on one file system, and up to the first `.git` that is a file.
- * See gitrepository-layout(5).
- */
-function isInRepository(directory: string): boolean {
-  const place = join(directory, ".git");
-  if (statSync(place, { throwIfNoEntry: false })?.isFile()) {
-    const target = /^gitdir: (.+)/.exec(readFileSync(place, "utf8"))?.[1];
-    return target !== undefined && existsSync(resolve(directory, target, "HEAD"));
-  }
-  if (["HEAD", "objects", "refs"].every((name) => existsSync(join(place, name)))) return true;
-  const parent = dirname(directory);
-  if (parent === directory || statSync(parent).dev !== statSync(directory).dev) return false;
-  return isInRepository(parent);
 }
 
 function unknownPatterns(path: string, why: string): BlanketError {

@@ -1,12 +1,13 @@
-// Finds the commit that local files come from. If Git cannot say, the files have none.
+// Finds the commit that local files come from. If Git cannot say, the user is told why.
 
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 
-import { gitInBackground, listedPaths } from "../../archive/git.ts";
+import { checkoutOf, gitInBackground, listedPaths } from "../../archive/git.ts";
 import { withSlashes } from "../../archive/local-name.ts";
 import { orUndefined } from "../../core/errors.ts";
 import type { GitState } from "../../core/spec/git-state.ts";
+import type { Observer } from "../api/observer.ts";
 
 /** A local file or directory. */
 export interface GitSource {
@@ -33,6 +34,7 @@ const pathsMax = 100;
 /** The state of each source. It reads each checkout once, and never rejects. */
 export async function gitStatesOf(
   sources: readonly GitSource[],
+  { onNotice }: Observer,
 ): Promise<readonly (GitState | undefined)[]> {
   const places = sources.map(({ path }) => orUndefined(() => placeOf(path)));
   const byTop = Map.groupBy(
@@ -43,7 +45,12 @@ export async function gitStatesOf(
   await Promise.all(
     Array.from(byTop, async ([top, own]) => {
       const paths = own.length > pathsMax ? ["."] : own.map(({ inner }) => inner || ".");
-      statuses.set(top, await readStatus(top, paths));
+      try {
+        statuses.set(top, await readStatus(top, paths));
+      } catch (error) {
+        const message = `the Git commit of ${top} is not recorded (${(error as Error).message})`;
+        onNotice?.({ kind: "warning", message });
+      }
     }),
   );
   return places.map((place, at) => {
@@ -55,20 +62,18 @@ export async function gitStatesOf(
 }
 
 /** A command that runs in a directory can use any file of its checkout. */
-export async function gitStateAround(directory: string): Promise<GitState | undefined> {
+export async function gitStateAround(
+  directory: string,
+  observer: Observer,
+): Promise<GitState | undefined> {
   const top = orUndefined(() => placeOf(directory))?.top;
-  return top === undefined ? undefined : (await gitStatesOf([{ path: top }]))[0];
+  return top === undefined ? undefined : (await gitStatesOf([{ path: top }], observer))[0];
 }
 
-/** In a worktree or a submodule, `.git` is a file. */
 function placeOf(path: string): { readonly top: string; readonly inner: string } | undefined {
   const real = realpathSync(path);
-  let top = real;
-  while (!existsSync(join(top, ".git"))) {
-    if (dirname(top) === top) return undefined;
-    top = dirname(top);
-  }
-  return { top, inner: withSlashes(relative(top, real)) };
+  const top = checkoutOf(statSync(real).isDirectory() ? real : dirname(real));
+  return top === undefined ? undefined : { top, inner: withSlashes(relative(top, real)) };
 }
 
 async function readStatus(top: string, paths: readonly string[]): Promise<GitStatus | undefined> {
@@ -86,12 +91,12 @@ async function readStatus(top: string, paths: readonly string[]): Promise<GitSta
     "--ignored=matching",
     "--ignore-submodules=none",
   ];
-  const [output, index] = await Promise.all(
-    [words, ["--literal-pathspecs", "ls-files", "-v", "-z"]].map((command) =>
-      gitInBackground(top, [...command, "--", ...paths], statusMsMax),
-    ),
-  );
-  if (!output || !index) return undefined;
+  const run = (command: readonly string[]) =>
+    gitInBackground(top, [...command, "--", ...paths], statusMsMax);
+  const [output, index] = await Promise.all([
+    run(words),
+    run(["--literal-pathspecs", "ls-files", "-v", "-z"]),
+  ]);
   const status = parseStatus(listedPaths(output));
   const unchecked = overlookedIn(listedPaths(index)).filter((path) => existsSync(join(top, path)));
   return status && { ...status, changed: status.changed.union(new Set(unchecked)) };

@@ -41,7 +41,7 @@ export async function sendUploads<T>(
 ): Promise<T> {
   const sources = await readSources(given, options);
   // Git runs while the files are hashed and sent.
-  const commits = commitsOf(sources);
+  const commits = commitsOf(sources, options);
   const repeat: Repeat = (request) =>
     options.key === undefined ? request() : withRetries(policies.submission, request, options);
   const { bytesMax, keepsGit } = await repeat(() => client.missingBlobs([]));

@@ -1,6 +1,7 @@
 // Sends the Git commit of each file and directory with its upload.
 
 import { formatGitHeader, type GitState } from "../../core/spec/git-state.ts";
+import type { Observer } from "../api/observer.ts";
 import type { Upload } from "../blobs.ts";
 import { gitStatesOf } from "./git-status.ts";
 import type { Sources } from "./sources.ts";
@@ -11,7 +12,7 @@ export type Commits = ReadonlyMap<string, GitState | undefined>;
 /** Each takes room in the spec, which must still fit with a hundred single files. */
 const uploadsPerStateMax = 10;
 
-export async function commitsOf({ files, trees }: Sources): Promise<Commits> {
+export async function commitsOf({ files, trees }: Sources, observer: Observer): Promise<Commits> {
   const sources = [
     ...trees.map(({ path, destination, entries }) => ({
       path,
@@ -20,7 +21,7 @@ export async function commitsOf({ files, trees }: Sources): Promise<Commits> {
     })),
     ...files,
   ];
-  const states = await gitStatesOf(sources);
+  const states = await gitStatesOf(sources, observer);
   return new Map(sources.map(({ destination }, at) => [destination, states[at]]));
 }
 
@@ -38,8 +39,14 @@ export function withCommits(uploads: readonly Upload[], commits: Commits): reado
 }
 
 /** One state for a file and those that it includes, which may be in another checkout or in none. */
-export async function commitOfAll(paths: readonly string[]): Promise<GitState | undefined> {
-  const [first, ...others] = await gitStatesOf(paths.map((path) => ({ path })));
+export async function commitOfAll(
+  paths: readonly string[],
+  observer: Observer,
+): Promise<GitState | undefined> {
+  const [first, ...others] = await gitStatesOf(
+    paths.map((path) => ({ path })),
+    observer,
+  );
   const isSame = others.every((state) => state?.commit === first?.commit && !state?.isModified);
   return first && (isSame ? first : { ...first, isModified: true });
 }

@@ -6,8 +6,9 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
+import { gitInBackground } from "../../../src/archive/git.ts";
 import { gitStateAround } from "../../../src/client/uploads/git-status.ts";
 import { readSources } from "../../../src/client/uploads/sources.ts";
 import { commitsOf } from "../../../src/client/uploads/upload-commits.ts";
@@ -30,9 +31,13 @@ async function checkout(isCommitted = true) {
   return { top, git, write, commit: isCommitted ? git("rev-parse", "HEAD") : "" };
 }
 
+let warnings: string[] = [];
+const observer = { onNotice: ({ message }) => void warnings.push(message) };
+
 async function statesOf(...paths: string[]) {
+  warnings = [];
   const given = paths.map((path, at) => ({ path, destination: `to${at}` }));
-  const commits = await commitsOf(await readSources(given, { gitignore: true }));
+  const commits = await commitsOf(await readSources(given, { gitignore: true }), observer);
   return given.map(({ destination }) => commits.get(destination));
 }
 
@@ -42,11 +47,11 @@ test("only the files that are sent count", async () => {
   const modified = async () => (await statesOf(...paths)).map((state) => !!state?.isModified);
   write("src/cache/left-out");
   expect(await statesOf(...paths)).toEqual(paths.map(() => ({ commit })));
-  expect(await gitStateAround(join(top, "src"))).toEqual({ commit });
+  expect(await gitStateAround(join(top, "src"), observer)).toEqual({ commit });
   expect(await statesOf(join(top, "src/cache/left-out"))).toEqual([{ commit, isModified: true }]);
   write("src2/new/untracked");
   expect(await modified()).toEqual([true, false, true, false]);
-  expect(await gitStateAround(join(top, "src"))).toEqual({ commit, isModified: true });
+  expect(await gitStateAround(join(top, "src"), observer)).toEqual({ commit, isModified: true });
   rmSync(join(top, "src2/new"), { recursive: true });
   rmSync(join(top, "src/y.py"));
   expect(await modified()).toEqual([true, true, false, false]);
@@ -69,8 +74,37 @@ test("each checkout and worktree has its own commit, and other files have none",
     undefined,
     undefined,
   ]);
+  expect(warnings).toEqual([]);
   writeFileSync(join(two.top, ".git/index"), "damaged");
   expect(await statesOf(join(two.top, "a b.py"))).toEqual([undefined]);
+  expect(warnings).toEqual([expect.stringMatching(/not recorded.*index/)]);
+});
+
+test("a checkout without Git gets a warning", async () => {
+  const { top } = await checkout();
+  vi.stubEnv("PATH", top);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await statesOf(join(top, "a b.py"))).toEqual([undefined]);
+  expect(warnings).toEqual([expect.stringContaining("PATH")]);
+});
+
+test("a .git that is no repository hides no edit", async () => {
+  const { top, write, commit } = await checkout();
+  write("src/x.py", "edited");
+  mkdirSync(join(top, "src/.git"));
+  expect(await statesOf(join(top, "src/x.py"))).toEqual([{ commit, isModified: true }]);
+  for (const path of ["HEAD", "objects/a", "refs/a"]) write(`src/.git/${path}`, "damaged");
+  expect(await statesOf(join(top, "src/x.py"))).toEqual([undefined]);
+  expect(warnings).toHaveLength(1);
+});
+
+test("output is whole or an error, also if Git ends while this process is busy", async () => {
+  const { top, commit } = await checkout();
+  // From there, the event loop runs its timers before it reads from pipes.
+  await new Promise(setImmediate);
+  const output = gitInBackground(top, ["rev-parse", "HEAD"], 1);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+  expect([`${commit}\n`, "failed"]).toContain(await output.then(String, () => "failed"));
 });
 
 test.each(["--skip-worktree", "--assume-unchanged"])(
