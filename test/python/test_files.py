@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from blanket_client import BlanketError, Client
+from blanket_client._commits import git_states
 from blanket_client._download import report, unpack
 from blanket_client._merge import Merge
 from blanket_client._uploads import Scan, uploads_of
@@ -144,6 +145,19 @@ def test_a_script_with_crlf_is_refused_if_a_shell_would_read_it(client):
         with pytest.raises(BlanketError, match="CRLF"):
             client.run("bash go.sh", files=files)
     client.run("wc -c go.sh", files=["go.sh"])
+
+
+def test_an_edit_that_git_overlooks_counts_and_a_failure_of_git_is_named(tmp_path, caplog):
+    file = tmp_path / "a.py"
+    file.write_text("first")
+    git = ["git", "-c", "user.name=a", "-c", "user.email=a@example.com"]
+    for words in ("init -q", "add a.py", "commit -qm first", "update-index --skip-worktree a.py"):
+        subprocess.check_call([*git, *words.split()], cwd=tmp_path)
+    file.write_text("edited")
+    assert git_states([(str(file), ())])[0].get("isModified")
+    (tmp_path / ".git/index").write_text("damaged")
+    assert git_states([(str(file), ())]) == [None]
+    assert "not recorded" in caplog.text
 
 
 def test_a_task_has_its_commit_and_the_inputs_that_were_sent(client):

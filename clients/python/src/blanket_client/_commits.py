@@ -6,10 +6,11 @@ import subprocess
 import unicodedata
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
-from ._errors import Json
-from ._selection import HOOK_VARIABLES
+from ._errors import Json, log
+from ._selection import HOOK_VARIABLES, checkout_of
 
 # A local file, or a directory with the files and links that are sent of it.
 type GitSource = tuple[str, Iterable[str]]
@@ -19,9 +20,9 @@ STATUS_SECONDS_MAX = 3
 # More might not fit into a command line, so Git then looks at the whole checkout.
 PATHS_MAX = 100
 # Without the second option, Git rewrites the index, which may be one of the files that are sent.
-STATUS = """git -c core.fsmonitor=false --no-optional-locks --literal-pathspecs status
-    --porcelain=v2 -z --branch --no-ahead-behind --no-renames --untracked-files=normal
-    --ignored=matching --ignore-submodules=none --"""
+GIT = "git -c core.fsmonitor=false --no-optional-locks --literal-pathspecs"
+STATUS = """status --porcelain=v2 -z --branch --no-ahead-behind --no-renames --untracked-files=normal
+    --ignored=matching --ignore-submodules=none"""
 # The number of fields before the path, by the kind of the line. See git-status(1).
 FIELD_COUNTS = {"1": 8, "u": 10, "?": 1, "!": 1}
 
@@ -44,7 +45,7 @@ class Status:
 
 
 def git_states(sources: Sequence[GitSource]) -> list[Json | None]:
-    """The field `git` of each source, if Git can say. It runs Git once for each checkout."""
+    """The field `git` of each source, if Git can say. It reads each checkout once."""
     places = [_place_of(local) for local, _ in sources]
     by_top: dict[Path, list[str]] = {}
     for top, inner in filter(None, places):
@@ -70,30 +71,58 @@ def git_state_of_all(files: Sequence[str]) -> Json | None:
 
 
 def _place_of(local: str) -> tuple[Path, str] | None:
-    """The top of the checkout, and the path in it. In a worktree, `.git` is a file."""
+    """The top of the checkout, and the path in it."""
     real = Path(os.path.realpath(local))
-    for top in (real, *real.parents):
-        if os.path.exists(top / ".git"):
-            return top, "/".join(real.relative_to(top).parts)
-    return None
+    try:
+        top = checkout_of(real if real.is_dir() else real.parent)
+    except OSError:
+        return None
+    return (top, "/".join(real.relative_to(top).parts)) if top else None
+
+
+def _git_lines(top: Path, words: str, paths: list[str]) -> list[str]:
+    env = {name: value for name, value in os.environ.items() if name not in HOOK_VARIABLES}
+    output = subprocess.run(
+        [*GIT.split(), *words.split(), "--", *paths],
+        cwd=top,
+        # Git would pass over a damaged repository, and report on the one around it.
+        env=env | {"GIT_CEILING_DIRECTORIES": str(top.parent)},
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        check=True,
+        timeout=STATUS_SECONDS_MAX,
+    ).stdout
+    return _composed(os.fsdecode(output)).split("\0")
+
+
+def _cause_of(error: Exception) -> str:
+    match error:
+        case subprocess.TimeoutExpired():
+            return f"git took over {STATUS_SECONDS_MAX} s"
+        case subprocess.CalledProcessError():
+            complaint = " ".join(error.stderr.decode(errors="replace").split())
+            return complaint or f"git failed with {error.returncode}"
+        case _:
+            return f"git cannot be run: {error}"
+
+
+@cache
+def _warn_once(top: Path, cause: str) -> None:
+    log.warning("the Git commit of %s is not recorded (%s)", top, cause)
 
 
 def _read_status(top: Path, paths: list[str]) -> Status | None:
-    env = {name: value for name, value in os.environ.items() if name not in HOOK_VARIABLES}
     try:
-        output = subprocess.run(
-            [*STATUS.split(), *paths],
-            cwd=top,
-            env=env,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            check=True,
-            timeout=STATUS_SECONDS_MAX,
-        ).stdout
-    except OSError, subprocess.SubprocessError:
+        lines = _git_lines(top, STATUS, paths)
+        index = _git_lines(top, "ls-files -v -z", paths)
+    except (OSError, subprocess.SubprocessError) as error:
+        _warn_once(top, _cause_of(error))
         return None
-    commit, listed, deleted = None, set(), []
-    for line in _composed(os.fsdecode(output)).split("\0"):
+    # `git status` does not look at files with `skip-worktree` (S) or `assume-unchanged` (a-z).
+    overlooked = (line[2:] for line in index if re.match(r"[Sa-z] ", line))
+    listed = {path for path in overlooked if os.path.exists(top / path)}
+    commit, deleted = None, []
+    for line in lines:
         if found := re.fullmatch(r"# branch\.oid ([0-9a-f]{40}|[0-9a-f]{64})", line):
             commit = found[1]
         elif count := FIELD_COUNTS.get(line[:1]):

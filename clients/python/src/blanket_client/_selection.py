@@ -168,7 +168,7 @@ def _ask_git(directory: Path) -> list[str] | None:
     """The paths that Git ignores. None if the `.gitignore` files in the directory must decide."""
     listed = _git(directory, "ls-files -z --others --ignored --exclude-standard --directory")
     if listed is None:
-        if not os.path.exists(directory / ".git") and _is_in_repository(directory.resolve()):
+        if not os.path.exists(directory / ".git") and checkout_of(directory.resolve()):
             raise _unknown_patterns(directory, "git cannot be run")
         return None
     paths = _paths_of(listed.stdout)
@@ -177,7 +177,7 @@ def _ask_git(directory: Path) -> list[str] | None:
         pairs = zip(paths, [*paths[1:], ""], strict=False)
         return [path for path, after in pairs if not (path[-1] == "/" and after.startswith(path))]
     # Git exits with the same code for every failure.
-    if listed.returncode != 0 and not _is_in_repository(directory.resolve()):
+    if listed.returncode != 0 and checkout_of(directory.resolve()) is None:
         return None
     # Some versions of git fail below an ignored directory.
     if listed.returncode != 0:
@@ -189,17 +189,17 @@ def _ask_git(directory: Path) -> list[str] | None:
     return None
 
 
-def _is_in_repository(directory: Path) -> bool:
+def checkout_of(directory: Path) -> Path | None:
     """Searches as Git does: upwards, on one file system, and up to the first `.git` that is a file."""
     place, parent = directory / ".git", directory.parent
     if os.path.isfile(place):
         found = re.match(r"gitdir: ([^\r\n]+)", os.fsdecode(place.read_bytes()))
-        return found is not None and os.path.exists(directory / found[1] / "HEAD")
+        return directory if found and os.path.exists(directory / found[1] / "HEAD") else None
     if all(os.path.exists(place / name) for name in ("HEAD", "objects", "refs")):
-        return True
+        return directory
     if parent == directory or parent.stat().st_dev != directory.stat().st_dev:
-        return False
-    return _is_in_repository(parent)
+        return None
+    return checkout_of(parent)
 
 
 def _git(directory: Path, words: str) -> subprocess.CompletedProcess[bytes] | None:
