@@ -1,4 +1,4 @@
-import { refusePrivate } from "../actions/task-ids.ts";
+import { sharesNoPort } from "../../core/rights/shared-ports.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
 import { choosePort } from "../enter/forward-port.ts";
@@ -41,7 +41,8 @@ export class Forward extends Command {
     const isTask = typeof found === "string";
     const task = isTask ? await client.task(found) : await firstRun(client, found);
     // A private task shows only the ports that it shares.
-    if (task.ports.length === 0) refusePrivate(task);
+    if (task.private && task.ports.length === 0)
+      throw sharesNoPort(args.id, { owner: task.owner, private: true });
     const choice = choosePort(task, args.port, args.local_port);
     await forward(client, task, choice, isTask ? undefined : found.name);
   }

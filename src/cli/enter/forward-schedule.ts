@@ -6,7 +6,7 @@ import type { Client } from "../../client/client.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { notTheirs } from "../../core/rights/privacy.ts";
+import { sharesNoPort } from "../../core/rights/shared-ports.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -42,13 +42,13 @@ async function whyPaused(client: Client, name: string): Promise<BlanketError | u
 
 /** Waits until a run of the schedule is running. @throws as `whyPaused` does, also for a pause */
 export async function firstRun(client: Client, schedule: ScheduleView): Promise<TaskView> {
-  const { name, owner, account } = schedule;
+  const { name, owner } = schedule;
   for (let isFirst = true; ; isFirst = false) {
     const [run] = await runsOf(client, name);
     if (run?.state === "RUNNING") return run;
     // Do not wait for a run that would refuse this caller.
     if (run?.private && run.ports.length === 0)
-      throw notTheirs(`the schedule ${name}`, owner, account);
+      throw sharesNoPort(`the schedule ${name}`, { owner, private: true });
     const paused = run ? undefined : await whyPaused(client, name);
     if (paused) throw paused;
     if (isFirst) say(harmless(waitingText(name, run, schedule)));

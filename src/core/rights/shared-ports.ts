@@ -28,3 +28,11 @@ export function assertMayShare(
   const message = `${type.name} has ${why}, so only its file can share a port; add "${port}" to its ports.`;
   throw new BlanketError("FIELD_INVALID", message, { field: "ports" });
 }
+
+/** For a caller of `forward`. `details` are those of the refusal to enter the task. */
+export function sharesNoPort(what: string, details: BlanketError["details"]): BlanketError {
+  const owner = String(details["owner"]);
+  const relation = details["private"] === true ? "is private to" : "belongs to";
+  const message = `${what} shares no port now, and ${relation} ${owner}; ask ${owner} to share one with --expose NAME:shared.`;
+  return new BlanketError("SCOPE_EXCEEDED", message, details);
+}

@@ -6,6 +6,7 @@ import { type NodeId, shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { BulkRequest } from "../../core/peer/bulk.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
+import { sharesNoPort } from "../../core/rights/shared-ports.ts";
 import { isGroup } from "../../core/spec/kinds.ts";
 import { bytesOfFrames, type Frame, framesOf } from "../../core/stream/frames.ts";
 import type { StreamRequest, StreamVerb } from "../../core/stream/request.ts";
@@ -51,8 +52,7 @@ export function createStreamApi(deps: StreamApiDeps): StreamControl {
     const { isAdmin, owner, signal, refusal } = call;
     assertAllowed(options);
     const record = await lookup.record(await lookup.id(call.idOrPrefix));
-    if (refusal && (call.verb !== "forward" || sharedNamesOf(deps, record).length === 0))
-      throw refusal;
+    if (refusal) assertOpenToGuest(deps, record, call.verb, refusal);
     const verb = refusal ? "forward-shared" : call.verb;
     const request: StreamRequest = {
       verb,
@@ -98,6 +98,19 @@ export function createStreamApi(deps: StreamApiDeps): StreamControl {
       throw nodeAway(deps, node, true);
     },
   };
+}
+
+/** `refusal` says why the caller may not enter the task. */
+function assertOpenToGuest(
+  deps: StreamApiDeps,
+  record: TaskRecord,
+  verb: StreamVerb,
+  refusal: BlanketError,
+): void {
+  if (verb !== "forward") throw refusal;
+  if (sharedNamesOf(deps, record).length > 0) return;
+  const isAnothers = "owner" in refusal.details;
+  throw isAnothers ? sharesNoPort(record.id.slice(0, shortIdDigits), refusal.details) : refusal;
 }
 
 /** Only `exec` can enter an ended task, on the node that has its directory. */

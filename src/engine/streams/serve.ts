@@ -163,9 +163,10 @@ function admit(state: State, request: StreamRequest, record: TaskRecord): "entra
   const isTypeKnown = own !== undefined && typeToRun(own, spec) !== undefined;
   if (isForward(verb) && isTypeKnown && sharedNamesOf(state, record).length > 0) return "guest";
   if (verb === "forward-shared") throw notShared(record, []);
+  const closed = verb === "forward" && isTypeKnown ? " and shares no port now" : "";
   throw new BlanketError(
     "SCOPE_EXCEEDED",
-    `${verb} needs scope admin for this task, because it ${why}; use such a token.`,
+    `${verb} needs scope admin for this task, because it ${why}${closed}; use such a token.`,
   );
 }
 

@@ -49,7 +49,8 @@ export async function* whileShared(
       cancel = deps.ports.clock.after(limits.sharedPortCheckMs, check);
       return;
     }
-    refusal = notShared(record, names);
+    const wasShared = cancel !== undefined;
+    refusal = wasShared ? noLongerShared(record, port) : notShared(record, names);
     abort();
   }
   if (signal.aborted) return;
@@ -85,6 +86,11 @@ export async function* relayGuest(
     yield* { [Symbol.asyncIterator]: () => frames };
   }
   yield* whileShared(deps, { record, open }, signal, (stop) => remote(all(), stop));
+}
+
+function noLongerShared({ id }: TaskRecord, port: string): BlanketError {
+  const message = `${id.slice(0, shortIdDigits)} no longer shares its port ${port}, because the task or its schedule was changed; ask its owner.`;
+  return new BlanketError("SCOPE_EXCEEDED", message);
 }
 
 /** It is the same for a port that is closed and one that does not exist. */

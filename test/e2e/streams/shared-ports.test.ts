@@ -110,8 +110,13 @@ test("closing the port or revoking the token ends a connection, but not the owne
   await pair.client.removeAccessToken("cy");
   await expect(ofCy()).rejects.toMatchObject({ code: "TOKEN_INVALID" });
   await pair.cli.output("edit", id, "--expose", "web");
-  await expect(ofBo()).rejects.toMatchObject(refused);
-  await expect(onHost()).rejects.toMatchObject(refused);
+  const closed = { ...refused, message: expect.stringContaining("no longer shares its port web") };
+  await expect(ofBo()).rejects.toMatchObject(closed);
+  await expect(onHost()).rejects.toMatchObject(closed);
+  await expect(get(bo, id, "web")).rejects.toMatchObject({
+    ...refused,
+    message: expect.stringContaining("shares no port"),
+  });
   expect(await get(pair.client, id, "web")).toContain(id);
 });
 
