@@ -1,8 +1,8 @@
 import { findJobScript } from "../../client/uploads/job-script.ts";
 import { readUploads } from "../../client/uploads/upload-word.ts";
+import { jobScriptVariable } from "../../core/driver/batch.ts";
 import { assertSameDirectives } from "../../core/job-script/apply.ts";
 import { readJobScript } from "../../core/job-script/read.ts";
-import { jobScriptVariable } from "../../core/job-script/variables.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 
 /** For an edit or a retry. `words` are the values of `-f`. @throws FIELD_INVALID */

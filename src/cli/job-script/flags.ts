@@ -1,11 +1,8 @@
 // What `run` and `submit` must know of a job script before they read their other flags.
 
+import { ignoresDirectives, jobScriptVariable } from "../../core/driver/batch.ts";
 import { type JobScript, readJobScript, requested } from "../../core/job-script/read.ts";
-import {
-  ignoresDirectives,
-  jobScriptVariable,
-  submitDirectoryVariable,
-} from "../../core/job-script/variables.ts";
+import { submitDirectoryVariable } from "../../core/job-script/variables.ts";
 import type { GroupFlags } from "../groups/flags.ts";
 
 type Flags = GroupFlags & {

@@ -5,9 +5,10 @@ import { homedir } from "node:os";
 import { join, posix, resolve } from "node:path";
 
 import { orUndefined } from "../../core/errors.ts";
-import { directivePattern, type ScriptPath, scriptsRunBy } from "../../core/job-script/find.ts";
+import { type ScriptPath, scriptsRunBy } from "../../core/job-script/find.ts";
 import { limits } from "../../core/limits.ts";
 import { pathBelow } from "../../core/spec/spec.ts";
+import { directivePattern } from "../../core/task-type/directives.ts";
 import type { UploadFile } from "../multipart.ts";
 
 /** The text of the first such script, among the uploads or in `cwd`. */

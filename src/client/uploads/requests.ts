@@ -1,5 +1,5 @@
+import { ignoresDirectives, jobScriptVariable } from "../../core/driver/batch.ts";
 import type { SubmissionPreview } from "../../core/group/view.ts";
-import { ignoresDirectives, jobScriptVariable } from "../../core/job-script/variables.ts";
 import { shellLine } from "../../core/shell-word.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { apiOf } from "../api/call.ts";

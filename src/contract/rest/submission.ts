@@ -1,11 +1,11 @@
 import { Compile } from "typebox/compile";
 
+import { ignoresDirectives, jobScriptVariable } from "../../core/driver/batch.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { assertSameDirectives, withJobScript } from "../../core/job-script/apply.ts";
 import { type JobScript, readJobScript } from "../../core/job-script/read.ts";
-import { ignoresDirectives, jobScriptVariable } from "../../core/job-script/variables.ts";
 import { limits } from "../../core/limits.ts";
 import type { QueuedSubmission, Submission } from "../../core/spec/submission.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";

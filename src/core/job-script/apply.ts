@@ -1,5 +1,6 @@
 // Puts what a job script asks for below the fields of its submission. @see docs/job-scripts.md
 
+import { ignoresDirectives, jobScriptVariable } from "../driver/batch.ts";
 import { BlanketError } from "../errors.ts";
 import { inlineItems, parseRanges } from "../group/inline-items.ts";
 import { exceedsBytes, hasControlCharacter } from "../input/text.ts";
@@ -7,20 +8,14 @@ import { limits } from "../limits.ts";
 import { anyDirectoryId, directoryIdVariable } from "../placement/local-directory.ts";
 import { amountOf, millicoresPerCpu } from "../resources/resources.ts";
 import type { Submission } from "../spec/submission.ts";
+import { prefixOf } from "../task-type/directives.ts";
 import type { Environment } from "../task-type/environment.ts";
 import { maskValue } from "../task-type/mask.ts";
 import { withoutUndefined } from "../without-undefined.ts";
 import { assertRunsAlone } from "./commands.ts";
-import { prefixOf } from "./find.ts";
 import { assertLayoutChosen, isParallel, layoutOf, resourceNames, resourcesOf } from "./layout.ts";
 import { type JobScript, type PlacedOption, refusedLine, requested } from "./read.ts";
-import {
-  ignoresDirectives,
-  jobScriptVariable,
-  knownVariables,
-  rangeFacts,
-  submittedVariables,
-} from "./variables.ts";
+import { knownVariables, rangeFacts, submittedVariables } from "./variables.ts";
 
 type Given = Omit<Submission, "files">;
 
@@ -74,7 +69,7 @@ export function assertSameDirectives(mark: string, script: JobScript): void {
 }
 
 /** The value of `jobScriptVariable`. It changes with the directives (FNV-1a). */
-function markOf({ system, options }: JobScript): string {
+export function markOf({ system, options }: JobScript): string {
   // The sum must not confirm a guess at a hidden value.
   const parts = options.map(({ request, words }) =>
     request?.variables && !request.nodes

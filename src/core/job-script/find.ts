@@ -3,12 +3,6 @@
 import { splitScript } from "../task-type/command-words.ts";
 import { unquoted } from "../task-type/shell-document.ts";
 
-export const prefixOf = { slurm: "#SBATCH", pbs: "#PBS", sge: "#$" } as const;
-
-/** `#$` also starts a command that is commented out, so it must be followed by an option. */
-export const directivePattern =
-  /^\uFEFF?([ \t]*)(#SBATCH(?=[\s-]|$)|#PBS(?=[ \t]*-)|#\$(?=[ \t]*-[A-Za-z]))/m;
-
 /** A task finds its uploads there, also if it runs in another directory. */
 export const ownDirectory = '"$BLANKET_APP_TASK_RESULTS_DIRECTORY"';
 

@@ -1,10 +1,9 @@
-// Finds the directives of a job script, such as `#SBATCH --time=10`. @see docs/job-scripts.md
+// Reads the directives of a job script, such as `#SBATCH --time=10`. @see docs/job-scripts.md
 
 import { type BatchSystem, batchSystems } from "../driver/batch.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
-import { splitScript } from "../task-type/command-words.ts";
-import { directivePattern, prefixOf } from "./find.ts";
+import { type Directive, directivesIn } from "../task-type/directives.ts";
 import { InvalidOption, type Option, type Request } from "./option.ts";
 import { readGridEngineLine, readPbsLine } from "./qsub.ts";
 import { readSlurmLine } from "./slurm.ts";
@@ -20,14 +19,6 @@ export interface JobScript {
   readonly options: readonly PlacedOption[];
   /** The numbers of the lines that look like directives, but that the system would ignore. */
   readonly ignoredLines: readonly number[];
-}
-
-interface Directive {
-  readonly system: BatchSystem;
-  readonly line: number;
-  /** What follows the prefix. */
-  readonly text: string;
-  readonly counts: boolean;
 }
 
 const tooMany = `passes the limit of ${limits.jobScriptOptionsMax} options; remove some`;
@@ -71,25 +62,6 @@ export function requested<Name extends keyof Request>(
 export function refusedLine(line: number, problem: string): BlanketError {
   const message = `line ${line} of the job script ${problem}.`;
   return new BlanketError("FIELD_INVALID", message, { field: "jobScript", line });
-}
-
-/**
- * Slurm and PBS stop at the first command, and Grid Engine does not. Only PBS allows an indent.
- * A here-document may have the script of another job.
- */
-function directivesIn(text: string): readonly Directive[] {
-  if (!directivePattern.test(text)) return [];
-  const lines = text.replace(/^\uFEFF/, "").split(/\r?\n/);
-  const firstCommand = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
-  const comments = new Set(splitScript(text).comments.map(({ words }) => words[0]?.trimEnd()));
-  return lines.flatMap((line, index) => {
-    const [, indent, prefix = ""] = directivePattern.exec(line) ?? [];
-    const system = batchSystems.find((name) => prefixOf[name] === prefix);
-    const isInHeader = firstCommand === -1 || index < firstCommand;
-    if (system === undefined || !(isInHeader || comments.has(line.trim()))) return [];
-    const counts = (isInHeader || system === "sge") && (indent === "" || system === "pbs");
-    return [{ system, line: index + 1, text: line.trim().slice(prefix.length), counts }];
-  });
 }
 
 function optionsOf({ system, line, text }: Directive): readonly PlacedOption[] {

@@ -1,24 +1,12 @@
 // The variables that a job script expects from its batch system.
 // @see docs/job-scripts-reference.md#variables
 
-import { type BatchSystem, isBatchSystem } from "../driver/batch.ts";
+import { type BatchSystem, jobSystemOf } from "../driver/batch.ts";
 import { amountOf, millicoresPerCpu } from "../resources/resources.ts";
 import type { Range } from "../spec/array.ts";
 import type { TaskSpec } from "../spec/spec.ts";
 import type { Submission } from "../spec/submission.ts";
 import type { Environment } from "../task-type/environment.ts";
-
-/**
- * Marks a task whose directives have been read: `slurm:1a2b3c4d`, with a checksum of them, or
- * `none` if they are to be ignored. As a variable, it reaches members, retries and exports.
- */
-export const jobScriptVariable = "BLANKET_JOB_SCRIPT";
-export const ignoresDirectives = "none";
-
-export function jobSystemOf(environment: Environment): BatchSystem | undefined {
-  const [system = ""] = environment[jobScriptVariable]?.split(":") ?? [];
-  return isBatchSystem(system) ? system : undefined;
-}
 
 type Fact = number | string | undefined;
 /** For each fact, the names of its variables in each system. */

@@ -1,6 +1,7 @@
 import type { Person } from "../../core/access/owner.ts";
 import { canonicalText } from "../../core/canonical.ts";
 import { driverFor, featuresOfContainer, rootRefusal } from "../../core/driver/accounts.ts";
+import { jobSystemOf } from "../../core/driver/batch.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import {
@@ -9,7 +10,6 @@ import {
   submittedFilesFeature,
   taskSecretsFeature,
 } from "../../core/features.ts";
-import { jobSystemOf } from "../../core/job-script/variables.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";

@@ -1,6 +1,6 @@
+import { jobScriptVariable } from "../../../core/driver/batch.ts";
 import { commandToCopy } from "../../../core/group/command/fill-command.ts";
 import { isTable } from "../../../core/input/is-table.ts";
-import { jobScriptVariable } from "../../../core/job-script/variables.ts";
 import { shownLabels } from "../../../core/schedule/imported.ts";
 import { shellWord } from "../../../core/shell-word.ts";
 import { batchItemsPath } from "../../../core/spec/batch.ts";

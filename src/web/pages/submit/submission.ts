@@ -1,8 +1,9 @@
 import { BlanketError } from "../../../core/errors.ts";
-import { directivePattern, scriptsRunBy } from "../../../core/job-script/find.ts";
+import { scriptsRunBy } from "../../../core/job-script/find.ts";
 import { limits } from "../../../core/limits.ts";
 import { dataPart, fileHead, ownBoundary } from "../../../core/output/part-name.ts";
 import { executableType } from "../../../core/spec/file-reference.ts";
+import { directivePattern } from "../../../core/task-type/directives.ts";
 import { isMasked, isSecretName, masked } from "../../../core/task-type/mask.ts";
 import type { VariableRow } from "../../task-form/changes.ts";
 import { commandVariable, type FormType, isCommand } from "../../task-form/form-type.ts";
