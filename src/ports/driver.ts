@@ -29,6 +29,8 @@ export interface DriverInput {
   readonly resources: Resources;
   /** The names in the request's `environment` that come from the daemon's own environment. */
   readonly inherited: readonly string[];
+  /** For a batch system: the names in `environment` that come from a sealed environment. */
+  readonly sealed?: readonly string[];
   /** The task's `cwd`. The request's `argv` already changes to it. */
   readonly cwd?: string;
   /** The numbers of the task's ports. */

@@ -71,11 +71,21 @@ describe("job scripts", { concurrent: true }, () => {
 
   it("gives those files through the driver too", async ({ expect }) => {
     const [own, driven] = await Promise.all(
-      ["", "--driver slurm -e FROM_CALLER"].map((flags) =>
+      ["", "--driver slurm"].map((flags) =>
         filesAfter(`blanket submit ./job.sh first --wait ${flags}`, arrayScript),
       ),
     );
     expect(driven).toEqual(own);
+  });
+
+  it("a job has its own variables, the caller's, and shows Slurm none", async ({ expect }) => {
+    const script = `#!/bin/sh\n#SBATCH -t 1
+      echo "$FROM_CALLER \${PATH##*:} $SLURM_NNODES" >seen
+      { scontrol -dd show job $SLURM_JOB_ID; scontrol write batch_script $SLURM_JOB_ID -; } >shown`;
+    const line = "PATH=$PATH:/own SLURM_NNODES=9 blanket submit job.sh --driver slurm --wait";
+    const { seen, shown } = await filesAfter(line, script);
+    expect(seen).toBe("pea /own 1\n");
+    expect(shown).not.toContain("FROM_CALLER");
   });
 
   it("the driver passes on the site's options and several tasks", async ({ expect }) => {

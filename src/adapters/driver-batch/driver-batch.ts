@@ -170,8 +170,11 @@ async function prepare(state: State, attempt: Attempt, request: DriverRequest): 
   const secrets = (request.masked ?? []).flatMap((each) => request.environment[each] || []);
   const toMask = [...secrets, ...(request.hidden ?? [])];
   const plan = { job, directory: request.directory, isLeased, jobIds: [], secrets: toMask };
-  if (secrets.length > 0 && !(await files.isPrivate()))
-    return refuse(`the file system of ${files.pathOf("")} lets other users read its secrets`);
+  const isConfidential = secrets.length > 0 || request.input?.sealed !== undefined;
+  if (isConfidential && !(await files.isPrivate()))
+    return refuse(
+      `the file system of ${files.pathOf("")} lets other users read its secrets and variables`,
+    );
   const timeoutMs = scriptTimeoutMs(dialect, request, job);
   const script = jobScript(dialect, { ...request, timeoutMs }, stateDirectory, plan);
   const command = commandScript(dialect, request);

@@ -40,12 +40,20 @@ function assignment(name: string, value: string): string {
 /** These describe the login host, so the job keeps its own. */
 const hostVariables = new Set(["PATH", "TMPDIR"]);
 
+/** The caller's would describe another job or host, or break the shell that starts the command. */
+const ofJob =
+  /^(?:(?:SLURMD?|PBS|SGE|PE|JOB)_\w+|NCPUS|NSLOTS|NHOSTS|QUEUE|HOSTNAME|TMP|TMPDIR|BASH_ENV|SHELLOPTS|BASHOPTS|E?UID|PPID)$/;
+
 /**
  * The private script that sets the task's variables and becomes its command. Its arguments, if any,
  * are an `env` command that adds the variables which a shell would drop.
  */
 export function commandScript({ jobEnvironment }: Dialect, request: DriverRequest): string {
   const inherited = new Set(request.input?.inherited);
+  for (const name of request.input?.sealed ?? []) {
+    if (ofJob.test(name) && jobEnvironment?.[name] === undefined) inherited.add(name);
+    else inherited.delete(name);
+  }
   const lines = Object.entries({ ...jobEnvironment, ...request.environment })
     .filter(([name]) => !inherited.has(name) || (isShellName(name) && !hostVariables.has(name)))
     .map(([name, value]) => {

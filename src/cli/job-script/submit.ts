@@ -7,7 +7,6 @@ import { withSlashes } from "../../archive/local-name.ts";
 import type { Client } from "../../client/client.ts";
 import { lineEndingsWarning } from "../../client/uploads/line-endings.ts";
 import { readUploads } from "../../client/uploads/upload-word.ts";
-import { isBatchDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { ownDirectory } from "../../core/job-script/find.ts";
 import { readJobScript, requested } from "../../core/job-script/read.ts";
@@ -18,7 +17,6 @@ import { sealedFields } from "../enter/own-environment.ts";
 import { usage } from "../flags/read-flag.ts";
 import { readNewTask } from "../flags/task-flags.ts";
 import { readGroupFields } from "../groups/flags.ts";
-import { sayWarnings } from "../terminal/terminal.ts";
 import { withScriptFlags } from "./flags.ts";
 import type { LocalJobScript } from "./words.ts";
 
@@ -62,13 +60,9 @@ export async function submitJobScript(
   if (!flags.json) sayOptions(planJob(task, flags.each));
 }
 
-async function placeOf({ here, file, driver }: Flags, cwd: string | undefined) {
-  if (here) return sealedFields(cwd);
+async function placeOf({ here, file }: Flags, cwd: string | undefined) {
   // Uploads are for nodes that do not share this directory.
-  if (file !== undefined) return {};
-  if (!isBatchDriver(driver)) return sealedFields(cwd);
-  sayWarnings([`with the driver ${driver}, the job gets a login's variables; pass others with -e`]);
-  return { cwd: process.cwd() };
+  return here || file === undefined ? sealedFields(cwd) : {};
 }
 
 /** Where `-f .` would put it. */

@@ -35,17 +35,22 @@ export interface DirectoryNeed {
   readonly isOptional?: true;
 }
 
-/** Undefined if the task has no `cwd`, or runs on a machine that is not its node. */
+/**
+ * Undefined if the task has no `cwd`, or runs on a machine that is not its node. The caller's
+ * directory must be on the node even then, because nothing else says which site has it.
+ */
 export function directoryNeed(spec: TaskSpec): DirectoryNeed | undefined {
   const { cwd: path } = spec;
-  if (path === undefined || (tableOf(spec.driver) ?? "container") !== "container") return undefined;
+  const isOptional = requiredDirectory(spec) === undefined;
+  const isElsewhere = (tableOf(spec.driver) ?? "container") !== "container";
+  if (path === undefined || (isOptional && isElsewhere)) return undefined;
   const account = runsAs(spec);
   const own = spec.directory ?? sealedEnvironmentOf(spec)?.directory;
   return {
     path,
     ...(account && { account }),
     ...(own?.path === path && { bound: own }),
-    ...(requiredDirectory(spec) === undefined && { isOptional: true }),
+    ...(isOptional && { isOptional }),
   };
 }
 

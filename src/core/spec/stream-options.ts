@@ -1,4 +1,5 @@
-import { tableOf } from "../driver/choice.ts";
+import { jobSystemOf } from "../driver/batch.ts";
+import { isBatchDriver, tableOf } from "../driver/choice.ts";
 import { keeperDriverName } from "../driver/names.ts";
 import { BlanketError } from "../errors.ts";
 import { fixedPorts, isPortResource, portResources } from "../resources/ports.ts";
@@ -6,6 +7,7 @@ import { type FileReference, sealedEnvironmentOf } from "./file-reference.ts";
 import { changeUserFields, type UserFields } from "./user-fields.ts";
 
 interface Spec extends UserFields {
+  readonly environment: Readonly<Record<string, string>>;
   readonly workflow?: object;
   readonly retry: { readonly attempts: number };
   readonly files: readonly FileReference[];
@@ -36,6 +38,8 @@ export function withStreamOptions<T extends Spec>(given: T): T {
 
 /** @throws FIELD_INVALID if the driver cannot pass on a sealed environment */
 export function withSealedDriver<T extends Spec>(spec: T): T {
+  // Only a job script requires a feature that implies this ability.
+  if (isBatchDriver(spec.driver) && jobSystemOf(spec.environment) !== undefined) return spec;
   return withLocalDriver(spec, "sealedEnvironment", "--here --detach");
 }
 

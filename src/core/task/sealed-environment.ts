@@ -1,7 +1,7 @@
 // The environment of `run --here --detach`. It holds credentials, and every node stores every task,
 // so it is an encrypted upload, whose key is a secret (docs/security.md#sealed-environments).
 
-import { isInContainer } from "../driver/choice.ts";
+import { isBatchDriver, isInContainer } from "../driver/choice.ts";
 import { BlanketError } from "../errors.ts";
 import { sealedRunsFeature } from "../features.ts";
 import { type FileReference, sealedEnvironmentOf } from "../spec/file-reference.ts";
@@ -69,8 +69,8 @@ export function hasCallersEnvironment(spec: TaskSpec): boolean {
 
 /** Whether the command gets the functions that its caller's shell has exported. */
 export function takesFunctions(spec: TaskSpec): boolean {
-  // A container's entry script cannot set their names.
-  return hasCallersEnvironment(spec) && !isInContainer(spec);
+  // The scripts that start a container's or a batch job's command cannot set their names.
+  return hasCallersEnvironment(spec) && !isInContainer(spec) && !isBatchDriver(spec.driver);
 }
 
 /** These change when and where a task runs, but not what runs. */

@@ -1,7 +1,7 @@
 // The environment of `run --here`: from its client, or from a sealed upload if it is detached.
 
 import { runsAs } from "../../core/access/person.ts";
-import { tableOf } from "../../core/driver/choice.ts";
+import { isBatchDriver, tableOf } from "../../core/driver/choice.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
@@ -80,7 +80,10 @@ export function createUnsealHook(deps: UnsealDeps): StartHook {
         plan.hasDefaultMask,
       );
       const environment = { ...request.environment, ...added };
-      return { kind: "ready", request: { ...request, environment } };
+      const { input } = plan.request;
+      const sealed = Object.keys(added);
+      const forJob = input && isBatchDriver(spec.driver) && { input: { ...input, sealed } };
+      return { kind: "ready", request: { ...request, environment, ...forJob } };
     } catch (error) {
       return notUnsealed(error);
     }

@@ -91,6 +91,17 @@ async function play(world: BatchWorld, daemon: ReturnType<typeof startDaemon>, r
   }
 }
 
+it("writes no variables of a caller where other users could read them", async () => {
+  const world = createBatchWorld();
+  world.files.isPrivate = async () => false;
+  const { driver, clock, told } = startDaemon(world);
+  const input = { type: "a", options: {}, resources: {}, inherited: [], sealed: ["A"] };
+  driver.launch({ ...request, environment: { A: "1" }, input }, journal);
+  await clock.run(300);
+  expect(told.result).toMatchObject({ cause: "unstartable" });
+  expect(world.calls).not.toContain("sbatch");
+});
+
 describe("the batch driver, with a crash at every step", () => {
   it.for([
     ["a plain run", "up", false],

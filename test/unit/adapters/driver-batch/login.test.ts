@@ -16,13 +16,21 @@ import { livePath, logName } from "../../../../src/core/log/live.ts";
 import type { DriverRequest } from "../../../../src/ports/driver.ts";
 import { needs } from "../../../support/needs.ts";
 
-async function runJob(profile: string, argv: readonly string[]) {
+async function runJob(profile: string, argv: readonly string[], ofCaller = {}) {
   needs("bash");
   const home = mkdtempSync(join(tmpdir(), "blanket-login-"));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
   const directory = mkdtempSync(join(home, "task-"));
-  const environment = { OWN: "task" };
-  const request = { argv, directory, environment, timeoutMs: 0, killGraceMs: 0 } as DriverRequest;
+  const environment = { OWN: "task", ...ofCaller };
+  const input = { inherited: Object.keys(ofCaller), sealed: Object.keys(ofCaller) };
+  const request = {
+    argv,
+    directory,
+    environment,
+    input,
+    timeoutMs: 0,
+    killGraceMs: 0,
+  } as DriverRequest;
   const files = {
     ".bash_profile": profile,
     script: jobScript(pbs, request, home, { job: { name: directory } } as never),
@@ -54,6 +62,14 @@ test("a bash command has the functions and variables, and none of the output", a
     out: "in base\nloaded\ntask 3 it's\ntwo /site/bin ran hook\n",
     err: "",
   });
+});
+
+test("the caller's variables replace the login's, but not the job's", async () => {
+  const ofCaller = { SITE: "own", PATH: "/own:/usr/bin:/bin", PBS_JOBID: "9", BASH_ENV: "/own" };
+  const command = 'activate base; echo "$SITE ${PATH%%:*} $PBS_JOBID"';
+  expect((await runJob(profile, ["bash", "-c", command], ofCaller)).out).toBe(
+    "in base\nown /own 1\n",
+  );
 });
 
 // envmodules/modules#339: dash drops such variables.
