@@ -41,6 +41,7 @@ import { createScheduleClock } from "./schedules/schedule-clock.ts";
 import { createScheduler } from "./schedules/scheduler.ts";
 import { createWatchdog } from "./schedules/watchdog.ts";
 import { createCurrentStats } from "./stats/current.ts";
+import { createEditedScriptHook } from "./tasks/edited-script.ts";
 
 /** The cluster services, plus those of the modules `groups` to `stats`. */
 export type FeatureServices = ReturnType<typeof createFeatureServices>;
@@ -74,6 +75,7 @@ function createGroupServices(cluster: ClusterServices) {
   const groupDriver = lifecycle.add(createGroupDriver({ ...services, groupAdvancer }));
   lifecycle.add(createGangWatch({ ...services, groupDriver }));
   const readSource = createSourceReader(services);
+  services.startHooks.add(createEditedScriptHook(services.ports));
   // Before the barrier, so that no rank of a gang starts while another lacks its data.
   services.startHooks.add(lifecycle.add(createDataGate(services)).startHook);
   services.startHooks.add(createNoteFilesHook(services, readSource));

@@ -21,4 +21,9 @@ export interface Accounts {
    * task user. @throws STORE_UNAVAILABLE if that is unknown
    */
   seesAny(name: string | undefined, paths: readonly string[]): Promise<boolean>;
+  /**
+   * The start of the text at an absolute path, read as that user. Empty unless it is a readable
+   * file. @throws STORE_UNAVAILABLE if that is unknown
+   */
+  readStart(name: string | undefined, path: string, bytesMax: number): Promise<string>;
 }

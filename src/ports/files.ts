@@ -303,6 +303,8 @@ export interface Files extends BlobFiles {
   wroteNoFiles(id: TaskId, attempt: number): boolean;
   /** Whether an absolute path on this node exists. @throws STORE_UNAVAILABLE if that is unknown */
   pathExists(path: string): Promise<boolean>;
+  /** The start of the text at an absolute path. Empty unless that is a readable file. */
+  readStart(path: string, bytesMax: number): Promise<string>;
   /** Undefined unless the directory is on a disk of this machine. Never rejects. */
   localDirectoryId(path: string): Promise<string | undefined>;
   /**

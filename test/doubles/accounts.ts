@@ -9,6 +9,7 @@ export function createFakeAccounts(
   return {
     find: async (name) =>
       has(name) ? { name, ...ids, home: `/home/${name}`, shell: "/bin/sh" } : undefined,
+    readStart: async () => "",
     seesAny: async (_name, paths) =>
       paths.some((path) => path.endsWith("/.") && hasDirectory(path)),
   };

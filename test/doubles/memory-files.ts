@@ -283,6 +283,7 @@ export function createMemoryFiles(
     wroteNoFiles: (id, attempt) => hasOnly(uploads, directories.get(nameOf(id, attempt))),
     pathExists: async (path) =>
       Object.keys(sources).some((source) => `${source}/`.startsWith(`${path}/`)),
+    readStart: async () => "",
     localDirectoryId: async () => undefined,
     stampFiles: async () => ({}),
     listSources: async () => [],

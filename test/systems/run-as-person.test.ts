@@ -165,6 +165,13 @@ it("lets a colleague reach the shared port of a private schedule, and learn no m
   await ada("blanket schedule rm api; blanket cancel all --schedule api -y");
 });
 
+it("compares a job script's lines as its person", async () => {
+  await ada("printf '#SBATCH -t 5\\necho ran' >job.sh");
+  expect(await ada("blanket run --follow --cwd . -- sh job.sh")).toBe("ran");
+  const retried = await ada("sed -i s/5/6/ job.sh; blanket retry last --follow 2>&1 || true");
+  expect(retried).toContain("#SBATCH");
+});
+
 it("follows no link of a result through a colleague's home", async () => {
   const links =
     'mkdir d; echo 1 >d/f; ln -s d/../d/f a; ln -s "$PWD/a" b; ln -s "/home/ada/.ssh/../../..$PWD/a" c';

@@ -31,7 +31,7 @@ import { removeEnvironments } from "./remove-environments.ts";
 import { stampFiles } from "./stamp-files.ts";
 import { createTaskDirectories, type TaskDirectories } from "./task-directories.ts";
 import { appendUsage } from "./usage-history.ts";
-import { checkWorkingDirectory, pathExists } from "./working-directory.ts";
+import { checkWorkingDirectory, pathExists, readStart } from "./working-directory.ts";
 
 interface DiskFilesOptions {
   readonly dataDirectory: string;
@@ -228,6 +228,7 @@ function outputAccess(
   | "hasOnlyLogs"
   | "wroteNoFiles"
   | "pathExists"
+  | "readStart"
 > {
   return {
     async packOutputs(id, attempt, patterns, bytesMax, format) {
@@ -253,6 +254,7 @@ function outputAccess(
     hasOnlyLogs: (id) => hasOnlyLogs(pathOf(id)),
     wroteNoFiles: (id, attempt) => hasOnlyInputs(pathOf(id, attempt)),
     pathExists,
+    readStart,
   };
 }
 

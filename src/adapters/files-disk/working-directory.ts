@@ -1,4 +1,6 @@
+import { createReadStream } from "node:fs";
 import { access, constants, stat } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
 
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 
@@ -34,5 +36,16 @@ export async function pathExists(path: string): Promise<boolean> {
     if (errno === "ENOENT" || errno === "ENOTDIR") return false;
     const message = `cannot check whether ${path.slice(0, 200)} exists (${errno}); make sure that the node's user can reach it.`;
     throw new BlanketError("STORE_UNAVAILABLE", message, { path, errno }, error);
+  }
+}
+
+export async function readStart(path: string, bytesMax: number): Promise<string> {
+  try {
+    // Reading a pipe would take its content away.
+    if (!(await stat(path)).isFile()) return "";
+    return String(await buffer(createReadStream(path, { end: bytesMax - 1 })));
+  } catch (error) {
+    if (errnoOf(error) === undefined) throw error;
+    return "";
   }
 }

@@ -39,28 +39,45 @@ export function createListedAccounts(
   }
 
   const find = cachedLookup(clock, lookUp);
+
+  /** `question` completes "cannot check as NAME". */
+  async function probeAs(
+    name: string | undefined,
+    question: string,
+    paths: readonly string[],
+    script: string,
+  ) {
+    const account = name === undefined ? undefined : await find(name);
+    try {
+      if (account?.name !== name) throw new Error("this node has no such account");
+      return await probe(runner, account, paths, script);
+    } catch (error) {
+      const message = `cannot check as ${name ?? "task_user"} ${question}: ${errorMessage(error)}`;
+      throw new BlanketError("STORE_UNAVAILABLE", message, { path: paths[0] ?? "" }, error);
+    }
+  }
+
   return {
     taskUser,
     find,
     async seesAny(name, paths) {
-      const account = name === undefined ? undefined : await find(name);
-      try {
-        if (account?.name !== name) throw new Error("this node has no such account");
-        return await probe(runner, account, paths);
-      } catch (error) {
-        const [path = ""] = paths;
-        const message = `cannot check as ${name ?? "task_user"} whether ${path.slice(0, 200)} exists: ${errorMessage(error)}`;
-        throw new BlanketError("STORE_UNAVAILABLE", message, { path }, error);
-      }
+      const question = `whether ${paths[0]?.slice(0, 200)} exists`;
+      const script = paths.map((_path, index) => `[ -e "$P${index}" ]`).join(" || ");
+      return (await probeAs(name, question, paths, script)) !== undefined;
+    },
+    async readStart(name, path, bytesMax) {
+      const script = `[ -f "$P0" ] && command -p head -c ${bytesMax} <"$P0"`;
+      return (await probeAs(name, `what ${path.slice(0, 200)} contains`, [path], script)) ?? "";
     },
   };
 }
 
 /** No program in front of the shell exits with this code. */
-const noneExists = 3;
+const scriptFailed = 3;
 const keeperPollMs = 20;
 
 /**
+ * The output of a script that finds the paths in `$P0` and so on, or undefined if it fails.
  * The keeper starts the shell, because a child of the daemon would inherit the store's open files.
  * The paths are variables, which `ps` does not show to others.
  */
@@ -68,14 +85,14 @@ async function probe(
   runner: Runner,
   account: LocalAccount | undefined,
   paths: readonly string[],
-): Promise<boolean> {
+  script: string,
+): Promise<string | undefined> {
   const environment = Object.fromEntries(paths.map((path, index) => [`P${index}`, path]));
-  const tests = Object.keys(environment).map((name) => `[ -e "$${name}" ]`);
   const name = { id: `${execPrefix}${randomBytes(8).toString("hex")}` as TaskId, attempt: 1 };
   const start: RunRequest = {
     ...name,
     ...(account && { account }),
-    argv: ["/bin/sh", "-c", [...tests, `exit ${noneExists}`].join(" || ")],
+    argv: ["/bin/sh", "-c", `${script} || exit ${scriptFailed}`],
     environment,
     directory: "/",
     timeoutMs: 0,
@@ -87,9 +104,12 @@ async function probe(
   // A node claims tasks while its keeper is still starting.
   while (!runner.status().connected) await delay(keeperPollMs, undefined, { signal });
   const link = await runner.open?.({ ...name, start }, signal);
+  const output: Uint8Array[] = [];
   for await (const frame of link?.frames ?? []) {
+    if (frame.kind === "data") output.push(frame.bytes);
     if (frame.kind !== "exit") continue;
-    if (frame.exitCode === 0 || frame.exitCode === noneExists) return frame.exitCode === 0;
+    if (frame.exitCode === 0) return Buffer.concat(output).toString();
+    if (frame.exitCode === scriptFailed) return undefined;
     throw new Error(frame.reason ?? "the shell failed");
   }
   throw new Error("the file system did not answer");

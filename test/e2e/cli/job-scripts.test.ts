@@ -73,6 +73,21 @@ it("queues a copy with its arguments, and retries only the same lines", async ()
   expect(changed).toMatchObject({ code: 2, err: expect.stringContaining("#PBS") });
 });
 
+it("does not run a script in a directory with the options of its earlier lines", async () => {
+  const script = "#!/bin/sh\n#SBATCH -t 5\necho old";
+  const type = await directoryWith({ "job.sh": script });
+  await type("blanket schedule add edited @yearly --cwd . -- ./job.sh; sed -i s/old/new/ job.sh");
+  expect((await type("blanket schedule run edited --follow")).out).toBe("new\n");
+  await type("sed -i s/5/6/ job.sh");
+  for (const line of ["retry last", "schedule run edited"]) {
+    expect((await type(`blanket ${line} --follow`)).out).toBe("");
+    expect(await shown("last")).toMatchObject({
+      state: "ERROR",
+      reason: expect.stringContaining("#SBATCH"),
+    });
+  }
+});
+
 it("keeps the members that succeeded if only the original of the script was edited", async () => {
   const lines = [
     "#SBATCH -a 1-2",
