@@ -1,9 +1,11 @@
 // Mistakes that would let a task succeed with a wrong result. They are not the parser's problems,
 // because a type that is already stored must still load.
 
+import { ignoresDirectives, jobScriptVariable } from "../driver/batch.ts";
 import { isTable } from "../input/is-table.ts";
 import { wrapperMistake } from "../schedule/cron-wrapper.ts";
-import type { Environment } from "../task-type/environment.ts";
+import { prefixOf, firstDirective } from "../task-type/directives.ts";
+import { type Environment, mergedEnvironment } from "../task-type/environment.ts";
 import { posixShellOf } from "../task-type/executor.ts";
 import { hidesShebang, scriptOf } from "../task-type/shebang.ts";
 import { placeholdersIn } from "../task-type/step-controls.ts";
@@ -62,7 +64,19 @@ function commandMistakes(type: TaskType): readonly string[] {
     !type.namesBash && hidesShebang(type, source)
       ? "has a #! line, which is ignored because executor is set; remove one of them"
       : undefined;
-  return [shebang, wrapperMistake(source)].filter((mistake) => mistake !== undefined);
+  return [shebang, wrapperMistake(source), directiveMistake(type)].filter(
+    (mistake) => mistake !== undefined,
+  );
+}
+
+/** The printed schedule of a job script has the variable, and the options that it asked for. */
+function directiveMistake(type: TaskType): string | undefined {
+  const variables = mergedEnvironment(type, {});
+  const found = firstDirective(scriptOf(type.command.source, variables));
+  const ofSchedules = (type.schedules ?? []).map(({ definition }) => definition.task.environment);
+  const isDecided = [variables, ...ofSchedules].some((each) => jobScriptVariable in each);
+  if (found === undefined || isDecided) return undefined;
+  return `has ${prefixOf[found.system]} in line ${found.line} of its command, which a type does not follow; replace such lines with keys such as timeout and resources, or give the variable ${jobScriptVariable} the default "${ignoresDirectives}"`;
 }
 
 function stepMistakes(step: Step, document: unknown): readonly string[] {

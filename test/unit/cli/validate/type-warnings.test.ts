@@ -41,6 +41,7 @@ const growth = "retry = { attempts = 2, memory_growth = 2 }";
 test.each([
   ['array = "1-2"\ncommand = "echo {}"', /has \{\}, which only/],
   ['matrix.LR = [1]\ncommand = "train {lr} {{.LR}}"', /has \{lr\}.*\$LR/],
+  ['command = "#!/bin/sh\\n#SBATCH --gres=gpu:1\\ntrain"', /#SBATCH in line 2/],
   ['array = "01-10"', /leading zeros/],
   ['matrix.A = ["{{.X}}"]', /\{\{\.X\}\} in steps\.s\.matrix\.A\[0\]/],
   ['each = ["a", "{{ .X }}"]', /steps\.s\.each\[1\]/],
@@ -117,6 +118,16 @@ test.each([
   `type = "sized"\n${growth}`,
 ])("a step with %j gets no warning", (keys) => {
   expect([...mistakes(flow(keys)), ...warnings(flow(keys))]).toEqual([]);
+});
+
+test("a type may keep directives as comments", () => {
+  const command = 'command = "#PBS -l walltime=60\\ntrain"\n';
+  expect(mistakes(command)).toHaveLength(1);
+  const ignored = 'environment.default = [{ name = "BLANKET_JOB_SCRIPT", value = "none" }]';
+  expect(mistakes(command + ignored)).toEqual([]);
+  const printed = '[[schedule]]\nwhen = "@daily"\nenvironment.BLANKET_JOB_SCRIPT = "pbs:1a2b"';
+  expect(mistakes(command + printed)).toEqual([]);
+  expect(mistakes('command = "sbatch <<E\\n#!/bin/sh\\n#SBATCH -t 5\\ntrain\\nE"')).toEqual([]);
 });
 
 test("the shipped types get no warning", () => {
