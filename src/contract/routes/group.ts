@@ -267,7 +267,7 @@ const itemNotes = {
     }),
   ),
   usesIndex: Type.Optional(
-    Type.Boolean({ description: "Moved members run again, as the step names `BLANKET_INDEX`." }),
+    Type.Boolean({ description: "Moved members run again, as the step may read `BLANKET_INDEX`." }),
   ),
   columns: Type.Optional(
     Type.Array(Type.String(), { description: "Added or removed, so every row runs again." }),

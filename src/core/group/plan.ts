@@ -36,7 +36,7 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly defaults?: Environment;
   /** The workflow's included files, in the first step and wherever items or `uses` need them. */
   readonly includes?: readonly FileReference[];
-  /** Set in an array whose text does not name `BLANKET_INDEX`. Its members can change places. */
+  /** Set in an array whose text does not name `BLANKET_INDEX`. A retry searches its files. */
   readonly ignoresIndex?: true;
   /** If its items are a table, the first row must have one of these names. */
   readonly headerNames?: readonly string[];

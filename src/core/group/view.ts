@@ -67,7 +67,7 @@ export interface ItemNotes {
     readonly count: number;
     readonly first: readonly { readonly from: number; readonly to: number }[];
   };
-  /** Members whose item has moved run again, because the step names `BLANKET_INDEX`. */
+  /** Members whose item has moved run again, because the step may read `BLANKET_INDEX`. */
   readonly usesIndex?: boolean;
   /** The columns that were added or removed. Every row runs again, as a script may read them. */
   readonly columns?: readonly string[];

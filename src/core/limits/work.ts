@@ -87,6 +87,8 @@ export const workLimits = {
   activePacksMax: 500,
   /** A file of items. It is in memory while its array runs. */
   itemsBytesMax: 64 * 1024 * 1024,
+  /** The files of an array that a retry searches for `BLANKET_INDEX`, while its caller waits. */
+  indexSearchBytesMax: 256 * 1024 * 1024,
   /** One item, or one row of a table. It becomes part of its member's spec. */
   itemBytesMax: 16 * 1024,
   /** Items of one batch. As arguments, 10,000 paths fit into the usual 2 MiB of a command. */

@@ -64,7 +64,7 @@ export type ArraySpec = ArrayLimits & {
   readonly total: number;
   /** With `batch`: the number of items. */
   readonly itemCount?: number;
-  /** Set by a retry with new items, if the command does not name `BLANKET_INDEX`. */
+  /** Set by a retry with new items, if its type and variables do not name `BLANKET_INDEX`. */
   readonly ignoresIndex?: true;
   /** The members start together on distinct nodes, and the items are their ranks. */
   readonly isGang?: true;

@@ -218,7 +218,9 @@ async function redoOf(
   change = withLost(change, versions.lost.get(number), total);
   change = withRequest(change, request, total);
   const successes = rows.map((row) => indexOf(old, row));
-  return change && redoFor(versions.plan[number], change, successes);
+  const step = versions.plan[number];
+  const group = withSpec(versions.last, versions.spec);
+  return change && step && redoFor(deps, { group, number, step }, change, successes);
 }
 
 /** Undefined if every member has the items that it had. */

@@ -20,6 +20,7 @@ import { requiring } from "../../core/spec/spec.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
+import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { storeText } from "../files/blob-text.ts";
 import { callNode } from "../membership/call-node.ts";
@@ -158,7 +159,7 @@ async function includesOfRun(deps: PinPlanDeps, run: Run, pin: Pin | undefined) 
   const { steps = [] } = run.type;
   const isStored =
     pin?.entry.includes !== undefined || steps.some((step) => takesFiles(step) || step.uses);
-  const includes = isStored ? await storedIncludes(deps, pin) : [];
+  const includes = isStored ? await storedIncludes(deps, pin?.entry) : [];
   return { includes, tracked: isStored ? includes : await hashedIncludes(deps, pin) };
 }
 
@@ -178,13 +179,17 @@ async function includesOfTargets(deps: PinPlanDeps, { steps = [] }: TaskType, pi
   const includes = new Map<string, readonly FileReference[]>();
   for (const pin of [...new Set(names)].map((name) => pins.get(name))) {
     if (pin && !pin.entry.type?.steps)
-      includes.set(pin.entry.name, await storedIncludes(deps, pin));
+      includes.set(pin.entry.name, await storedIncludes(deps, pin.entry));
   }
   return includes;
 }
 
-async function storedIncludes({ ports }: PinPlanDeps, pin: Pin | undefined) {
-  const { name = "", type, includes, configFile = "" } = pin?.entry ?? {};
+/** @throws TYPE_INVALID if only another node has the files, FILE_UNKNOWN */
+export async function storedIncludes(
+  { ports }: Pick<PinPlanDeps, "ports">,
+  entry: TypeEntry | undefined,
+): Promise<readonly FileReference[]> {
+  const { name = "", type, includes, configFile = "" } = entry ?? {};
   if (includes !== undefined || !type?.filesToInclude.length) return includes ?? [];
   if (ports.types.lookup(name) === undefined) {
     const message = `a step with uses runs ${name}, whose included files are only on another node; \`blanket apply\` that type, or remove uses.`;

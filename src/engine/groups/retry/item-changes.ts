@@ -3,8 +3,10 @@
 import { batched, columnsOf, rebatched } from "../../../core/group/batch/layout.ts";
 import type { Items } from "../../../core/group/items.ts";
 import { keptIndex, matchItems, mergedRanges } from "../../../core/group/moves.ts";
-import type { PlanStep } from "../../../core/group/plan.ts";
 import type { Redo } from "../../../core/group/rounds.ts";
+import type { InputsDeps } from "../inputs.ts";
+import type { StepOf } from "../member-rows.ts";
+import { mayReadIndex } from "./reads-index.ts";
 
 const movedNamedMax = 3;
 
@@ -79,12 +81,14 @@ export function withLost(
  * Applies a change of its own items, or of those that it follows, to a step. `successes` are the
  * indexes of its successful members.
  */
-export function redoFor(
-  step: PlanStep | undefined,
+export async function redoFor(
+  deps: InputsDeps,
+  of: StepOf,
   change: Omit<Redo, "kept">,
   successes: readonly number[],
-): Redo {
-  const usesIndex = !step?.ignoresIndex && change.moves?.some(([, , offset]) => offset !== 0);
+): Promise<Redo> {
+  const hasMoves = change.moves?.some(([, , offset]) => offset !== 0);
+  const usesIndex = hasMoves && (await mayReadIndex(deps, of));
   // Without an index, a member passes on neither its checkpoint nor the steps of its nested run.
   const staying = usesIndex && change.moves?.filter(([, , offset]) => offset === 0);
   const redo = {

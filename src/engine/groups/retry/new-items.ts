@@ -12,8 +12,6 @@ import { itemsPath } from "../../../core/spec/group-files.ts";
 import { isGang } from "../../../core/spec/kinds.ts";
 import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
-import { readWhole } from "../../files/blob-text.ts";
-import { openIn, readIndex } from "../../files/run-files.ts";
 import { entryOfTask } from "../../files/submitted-files.ts";
 import { assertClusterSupports } from "../../membership/feature-gate.ts";
 import {
@@ -27,9 +25,6 @@ import type { InputsDeps } from "../inputs.ts";
 import { type PlansDeps, readOwnFile } from "../plans.ts";
 
 type Deps = InputsDeps & PlansDeps & SourceDeps;
-
-/** A larger file is data, or a compiled program. */
-const scriptBytesMax = 2 ** 20;
 
 /** The list of items is among the uploads of the edit, but no member gets it. */
 export function withoutList(edit: TaskEdit, items: NewItems | undefined): TaskEdit {
@@ -104,7 +99,8 @@ async function withSource(deps: Deps, spec: TaskSpec, array: ArraySpec, given: S
   const { stored, total, file } = await finalSource(deps, given, spec);
   if (total === 0) throw invalid("there are no items, so the retry would drop every member.");
   const { ignoresIndex: _outdated, ...limits } = array;
-  const ignoresIndex = !(await mayReadIndex(deps, spec));
+  const type = entryOfTask(deps.ports, spec)?.type;
+  const ignoresIndex = type !== undefined && !type.steps && !hasIndex([type, spec.environment]);
   const next = {
     ...spec,
     array: {
@@ -116,23 +112,6 @@ async function withSource(deps: Deps, spec: TaskSpec, array: ArraySpec, given: S
     files: [...spec.files.filter(({ path }) => path !== itemsPath), ...(file ? [file] : [])],
   };
   return requiring(next, itemContentsFeature);
-}
-
-/** Looks in the type, the variables, and the uploaded scripts that those name. */
-async function mayReadIndex(deps: Deps, spec: TaskSpec): Promise<boolean> {
-  const type = entryOfTask(deps.ports, spec)?.type;
-  if (type === undefined || type.steps || hasIndex([type, spec.environment])) return true;
-  const words = [type.command.source, ...Object.values(spec.environment)]
-    .flatMap((text) => text.match(/[^\s"'=;&|<>()]+/g) ?? [])
-    .map((word) => word.replace(/^\.\//, ""));
-  const { below } = await readIndex(deps, spec.files, words);
-  for (const word of new Set(words)) {
-    const named = below.get(word)?.find(({ path }) => path === word);
-    const file = named && (await openIn(deps, named.source, word));
-    if (file === undefined || file.sizeBytes > scriptBytesMax) continue;
-    if (hasIndex([new TextDecoder().decode(await readWhole(file.read()))])) return true;
-  }
-  return false;
 }
 
 function invalid(message: string): BlanketError {

@@ -165,7 +165,8 @@ async function compareShelved(
       : await compareSource(deps, of, plan, { ...shelved, successes }).catch(unlessLagging);
     if (change === undefined) return new Map();
     const lost = await lostOutputs(deps, of, true);
-    redos.set(number, redoFor(step, withLost(change, lost, change.total) ?? change, successes));
+    const whole = withLost(change, lost, change.total) ?? change;
+    redos.set(number, await redoFor(deps, of, whole, successes));
   }
   return redos;
 }

@@ -4,10 +4,11 @@
  */
 import { Readable } from "node:stream";
 
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { tarOf } from "../../../../src/archive/pack.ts";
 import { itemBatchesFeature } from "../../../../src/core/features.ts";
+import { limits } from "../../../../src/core/limits.ts";
 import { itemLines } from "../../../../src/present/item-notes.ts";
 import { changeLines } from "../../../../src/present/step-changes.ts";
 import { reading, startDataCluster } from "../../../support/data-cluster.ts";
@@ -193,26 +194,51 @@ describe("an array", () => {
     expect(await current(group)).toEqual(["1:a"]);
   });
 
-  test.each([
-    ["echo $BLANKET_ITEM", ["new"], "The array keeps 1 moved member (2 is now 3)."],
-    ["seed=$BLANKET_INDEX", ["b", "new"], "The array names BLANKET_INDEX"],
-  ])(
-    "keeps a moved member unless its uploaded script names the index: %s",
-    async (text, ran, note) => {
-      const { job, ended, again, upload, tree } = await start();
-      const group = await ended(
-        await job("work", {
-          files: [await tree("src", { "go.sh": text, "other.sh": "$BLANKET_INDEX" })],
-          environment: { LABEL: "work", RUN: "bash ./src/go.sh" },
-          array: { items: { kind: "list", items: ["a", "b"] } },
-        }),
-      );
-      const edit = { files: [await upload("list", "a\nnew\nb\n")] };
-      const retried = await again(group, { items: { kind: "file", path: "list" }, edit });
-      expect(retried.ran).toEqual(ran);
-      expect(itemLines(retried.steps)[0]).toContain(note);
-    },
-  );
+  /** Inserts an item before `b`. */
+  async function moveB(lab, fields, b = "b") {
+    const array = { items: { kind: "list", items: ["a", b] } };
+    const group = await lab.ended(await lab.job("work", { ...fields, array }));
+    const edit = { files: [await lab.upload("list", `a\nnew\n${b}\n`)] };
+    const { ran, steps } = await lab.again(group, { items: { kind: "file", path: "list" }, edit });
+    return { ran, note: itemLines(steps)[0] };
+  }
+
+  test("keeps a moved member if nothing that it was sent names the index", async () => {
+    const lab = await start();
+    const files = [await lab.tree("src", { "go.sh": "echo $BLANKET_ITEM" })];
+    expect(await moveB(lab, { files })).toEqual({
+      ran: ["new"],
+      note: "The array keeps 1 moved member (2 is now 3).",
+    });
+  });
+
+  test.each<[string, Texts]>([
+    ["its script", { "go.sh": "seed=$BLANKET_INDEX" }],
+    ["a module", { "go.sh": "python3 -m seeds", "seeds.py": 'environ["BLANKET_INDEX"]' }],
+    ["a compiled program", { go: "\u007FELF\0BLANKET_INDEX\0" }],
+    ["UTF-16", { "go.dll": Buffer.from("BLANKET_INDEX", "utf16le").toString() }],
+    ["an archive", { "go.jar": "compressed" }],
+  ])("repeats a moved member that may read its index in %s", async (_where, texts) => {
+    const lab = await start();
+    const environment = { LABEL: "work", RUN: "bash ./src/go.sh" };
+    expect(await moveB(lab, { environment, files: [await lab.tree("src", texts)] })).toEqual({
+      ran: ["b", "new"],
+      note: expect.stringContaining("The array may read BLANKET_INDEX"),
+    });
+  });
+
+  test("repeats a moved member whose uploads are too large to search", async () => {
+    const lab = await start();
+    const files = [await lab.upload("one", "12345"), await lab.upload("two", "67890")];
+    const limit = vi.spyOn(limits, "indexSearchBytesMax", "get").mockReturnValue(12);
+    onTestFinished(() => limit.mockRestore());
+    expect((await moveB(lab, { files })).ran).toEqual(["b", "new"]);
+  });
+
+  test("repeats a moved member that has a cwd, or whose line names the index", async () => {
+    expect((await moveB(await start(), { cwd: "/srv" })).ran).toEqual(["b", "new"]);
+    expect((await moveB(await start(), {}, "b$BLANKET_INDEX")).ran).toHaveLength(2);
+  });
 
   test("without batch, repeats only changed files, unless one that all may read has changed", async () => {
     const { put, job, ended, again } = await start();

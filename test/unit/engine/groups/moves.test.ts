@@ -85,6 +85,38 @@ test.each([
   expect(labels()).toEqual(expected);
 });
 
+test.each([
+  ["every upload", 'command = "a"', true],
+  ["that file", 'command = "a", uses = ["lib.py"]', true],
+  ["only other files", 'command = "a", uses = ["{{.id}}"]', false],
+  ["a cwd", 'command = "a", uses = [], cwd = "/srv"', true],
+  ["a nested step with a cwd", 'type = "inner", uses = []', true],
+])("an upload names the index, and a step has %s", async (_, keys, isRepeated) => {
+  const { apply, workflow, upload, sheet, ended, retryOn } = await start();
+  await apply("inner", '[steps]\nx = { command = "x", cwd = "/srv" }');
+  const files = await Promise.all(
+    ["lib.py", "p", "q"].map((path) => upload(path, "BLANKET_INDEX")),
+  );
+  const toml = `[steps]\na = { ${keys}, each = { file = "s.csv" } }`;
+  const first = await ended(
+    await workflow(toml, { files: [...files, ...(await sheet("id p q"))] }),
+  );
+  const { state, ran } = await retryOn(first, "id q");
+  expect([state, ran.length]).toEqual(["SUCCESS", isRepeated ? 1 : 0]);
+});
+
+test.each([
+  ["$BLANKET_ITEM", []],
+  ["$BLANKET_INDEX", ["a/q"]],
+])("a moved member whose type includes a script with %s repeats %j", async (text, expected) => {
+  const { at, upload, run, retryOn } = await start();
+  const toml = 'command = "a"\nfiles_to_include = [["lib.sh"]]';
+  const includes = [await upload("lib.sh", text)];
+  await at((control) => control.applyType({ name: "tool", toml, includes }, "test"));
+  const first = await run('[steps]\na = { type = "tool", each = { file = "s.csv" } }', "id p q");
+  expect((await retryOn(first, "id q")).ran).toEqual(expected);
+});
+
 test("a moved row repeats if its own file changes, or if `from` has its new index", async () => {
   const { workflow, upload, sheet, ended, retryWith, labels, runs } = await start();
   const toml = '[steps.a]\ncommand = "a"\neach = { file = "s.csv" }\nuses = ["{{.id}}"]';
