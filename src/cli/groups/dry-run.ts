@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { batched } from "../../core/group/batch/layout.ts";
+import { assertBatchesHideNothing } from "../../core/group/batch/refusals.ts";
 import {
   describeComments,
   isComment,
@@ -40,6 +41,7 @@ export function plannedCommands(
   file?: EachFile,
 ): Planned {
   const singles = itemsOf(array, file);
+  if (array?.batch) assertBatchesHideNothing(singles);
   const given = singles && array?.batch ? batched(singles, array.batch) : singles;
   if (given === undefined) {
     return { count: array ? null : (gang ?? 1), commands: [typedLine(words)] };

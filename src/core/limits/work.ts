@@ -89,6 +89,8 @@ export const workLimits = {
   itemsBytesMax: 64 * 1024 * 1024,
   /** The files of an array that a retry searches for `BLANKET_INDEX`, while its caller waits. */
   indexSearchBytesMax: 256 * 1024 * 1024,
+  /** Items that are checked at submission. A later one that is wrong fails its member. */
+  itemsCheckedMax: 10_000,
   /** One item, or one row of a table. It becomes part of its member's spec. */
   itemBytesMax: 16 * 1024,
   /** Items of one batch. As arguments, 10,000 paths fit into the usual 2 MiB of a command. */

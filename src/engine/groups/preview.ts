@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { assertReadsNoColumn } from "../../core/group/batch/refusals.ts";
+import { assertBatchesHideNothing, assertReadsNoColumn } from "../../core/group/batch/refusals.ts";
 import { placeIn, stepVariables } from "../../core/group/member-records.ts";
 import { arrayPlan, type Plan, type PlanStep } from "../../core/group/plan.ts";
 import type { StepPreview, SubmissionPreview } from "../../core/group/view.ts";
@@ -74,6 +74,7 @@ async function membersOf(deps: InputsDeps, of: StepOf, plan: Plan) {
   try {
     const items = await readItems(deps, of, plan);
     assertReadsNoColumn(step, items);
+    if (step.batch !== undefined) assertBatchesHideNothing(items);
     await findUsedFiles(deps, of, items);
     const count = items?.count ?? step.spec.array?.total ?? 1;
     const members = Array.from(

@@ -3,6 +3,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { jobScriptsFeature } from "../../core/features.ts";
 import {
+  assertBatchesHideNothing,
   assertReadsNoColumn,
   batchConflict,
   batchMistake,
@@ -133,6 +134,7 @@ function assertSheetFits(step: Step, plan: Plan, bytes: Uint8Array, path: string
   const table = readTable(decodeItemText(bytes, path));
   const unfilled = step.work.kind === "inline" && unfilledInType(step.work.type, table.columns);
   if (unfilled) throw invalidArray(`the command ${unfilled}.`);
+  if (step.batch !== undefined) assertBatchesHideNothing(table);
   const { headerNames } = plan.find(({ name }) => name === step.name) ?? {};
   if (headerNames !== undefined) assertHasHeader(table, path, headerNames);
 }

@@ -30,6 +30,8 @@ export interface Source {
   readonly total: number;
   /** Set if the items have variables. */
   readonly items?: Items;
+  /** Set if the items are text from the user, and not files or nodes. */
+  readonly typed?: Items;
   readonly table?: ItemTable;
   readonly file?: FileReference;
   /** The content of `file`, if it has one item on each line. */
@@ -46,7 +48,12 @@ export async function readSource(
   if (request.kind === "data") return { stored: request, total: 1 };
   if (!("path" in request)) {
     const items = inlineItems(request);
-    return { stored: request, total: items.count, ...(request.kind === "matrix" && { items }) };
+    return {
+      stored: request,
+      total: items.count,
+      typed: items,
+      ...(request.kind === "matrix" && { items }),
+    };
   }
   const { path } = request;
   const upload = uploads.find((file) => file.path === path && !file.unpack);
@@ -65,6 +72,7 @@ export async function readSource(
   return {
     stored: { kind: "file", format },
     total: items.count,
+    typed: items,
     file,
     ...(table ? { items, table } : { lines: { bytes, name } }),
   };

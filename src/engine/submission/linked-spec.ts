@@ -1,10 +1,10 @@
 import { submitterNames, type Person } from "../../core/access/owner.ts";
 import { checkedAs, runsAs } from "../../core/access/person.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { assertBatchesHideNothing } from "../../core/group/batch/refusals.ts";
 import { describeComments } from "../../core/group/command/command-list.ts";
 import { fillCommand } from "../../core/group/command/fill-command.ts";
 import { invalidArray } from "../../core/group/item-text.ts";
-import type { Items } from "../../core/group/items.ts";
 import { variablePrefix, arrayPlan } from "../../core/group/plan.ts";
 import { awaitedRound } from "../../core/group/reopen.ts";
 import { limits } from "../../core/limits.ts";
@@ -62,9 +62,6 @@ interface LinkedSpec {
   readonly warnings: readonly string[];
 }
 
-/** Items whose variables are checked at submission. A later one that is wrong fails its member. */
-const itemsCheckedMax = 10_000;
-
 /**
  * Like `checkedSpec`, for a submission that may be an array or have dependencies.
  * @throws TASK_UNKNOWN, ID_AMBIGUOUS, FIELD_INVALID, and the errors of `checkedSpec`
@@ -90,7 +87,7 @@ export async function linkedSpec(
     deferred,
     ...context,
   });
-  checkItems(deps, submission, checked, source?.items);
+  checkItems(deps, submission, checked, source);
   if (source) assertArrayIsClear(deps, given, checked, source);
   const kept = source && (await finalSource(deps, source, checked));
   const spec: TaskSpec = {
@@ -232,13 +229,15 @@ function checkItems(
   deps: LinkedSpecDeps,
   submission: Submission,
   spec: TaskSpec,
-  items?: Items,
+  { items, typed }: Pick<Source, "items" | "typed"> = {},
 ): void {
-  if (submission.array?.batch !== undefined)
-    return assertTakesBatches(deps, submission, spec, items);
+  if (submission.array?.batch !== undefined) {
+    assertTakesBatches(deps, submission, spec, items);
+    return assertBatchesHideNothing(typed);
+  }
   const type = entryOfTask(deps.ports, submission)?.type;
   if (!items || !type || type.variables.every(({ kind }) => kind === "string")) return;
-  for (let position = 1; position < Math.min(items.count, itemsCheckedMax); position += 1) {
+  for (let position = 1; position < Math.min(items.count, limits.itemsCheckedMax); position += 1) {
     const environment = { ...submission.environment, ...items.at(position).variables };
     const problem = checkSubmission(type, environment).find(
       ({ code }) => code !== "VARIABLE_MISSING",

@@ -2,11 +2,13 @@ import { allUsesOf, withPins } from "../../core/data/pins.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature, preciseRetriesFeature } from "../../core/features.ts";
 import {
+  assertBatchesHideNothing,
   batchConflict,
   batchMistake,
   refuseBatch,
   variablesRead,
 } from "../../core/group/batch/refusals.ts";
+import { inlineItems } from "../../core/group/inline-items.ts";
 import { nestingProblem } from "../../core/group/nesting.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
@@ -101,6 +103,9 @@ function checkedBatch(
 ): Pick<PlanStep, "variablesRead"> {
   if ((follows.at(-1) ?? step).batch === undefined) return {};
   refuseBatch(batchConflict(step, spec));
+  const { items } = step;
+  if (items?.kind === "list" || items?.kind === "matrix")
+    assertBatchesHideNothing(inlineItems(items));
   const type = step.work.kind === "inline" ? step.work.type : target;
   if (type === undefined) return {};
   const texts = [step.creates ?? "", ...Object.values(step.templates ?? {})];

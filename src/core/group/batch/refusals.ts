@@ -1,17 +1,20 @@
 // Settings and commands that would process only one item of a batch, or none.
 
 import { BlanketError } from "../../errors.ts";
+import { limits } from "../../limits.ts";
 import { itemsArray, readsItemsArray } from "../../spec/batch.ts";
 import type { TaskSpec } from "../../spec/spec.ts";
 import { type Environment, mergedEnvironment } from "../../task-type/environment.ts";
 import { posixShellOf } from "../../task-type/executor.ts";
+import { hiddenValues } from "../../task-type/hidden-values.ts";
+import { addressPasswords } from "../../task-type/mask.ts";
 import { hasShebang, scriptOf } from "../../task-type/shebang.ts";
 import { placeholdersIn } from "../../task-type/step-controls.ts";
 import type { TaskType } from "../../task-type/task-type.ts";
-import type { Items } from "../items.ts";
+import type { Item, Items } from "../items.ts";
 import type { PlanStep } from "../plan.ts";
 import { assignedIn } from "../step-text.ts";
-import { columnsOf } from "./layout.ts";
+import { columnsOf, itemsOfMember } from "./layout.ts";
 
 const allItems = `"\${${itemsArray}[@]}"`;
 const readFile = "read the file $BLANKET_ITEMS_FILE, in which a NUL ends each item";
@@ -96,6 +99,38 @@ export function assertReadsNoColumn(
   if (read === undefined || items === undefined) return;
   const column = columnsOf(items).find((name) => read.includes(name));
   refuseBatch(column && `the column ${column} ${severalValues}`);
+}
+
+/**
+ * A single item is a variable, which views and logs mask. Nothing masks a list in a file.
+ * @throws FIELD_INVALID
+ */
+export function assertNothingHidden({ text, variables }: Item): void {
+  const [name] =
+    Object.entries({ ...variables, BLANKET_ITEM: text }).find(
+      ([each, value]) =>
+        addressPasswords(value).length + hiddenValues({ [each]: value }).length > 0,
+    ) ?? [];
+  if (name === undefined) return;
+  const place = name === "BLANKET_ITEM" ? "an item" : `the column ${name}`;
+  const message = `${place} has a password or a key, which readers could see in a batch's files and logs; pass it with --secret, or rename a column that holds none.`;
+  throw new BlanketError("FIELD_INVALID", message, { field: "array" });
+}
+
+/**
+ * Refuses in advance what the launch of a batch would. `items` are single ones or batches.
+ * @throws FIELD_INVALID
+ */
+export function assertBatchesHideNothing(items: Items | undefined): void {
+  if (items === undefined) return;
+  let checked = 0;
+  for (let position = 0; position < items.count; position += 1) {
+    for (const item of itemsOfMember(items.at(position))) {
+      if (checked === limits.itemsCheckedMax) return;
+      assertNothingHidden(item);
+      checked += 1;
+    }
+  }
 }
 
 export const severalValues =

@@ -3,6 +3,7 @@
 import { sameData } from "../../../core/compare.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { itemContentsFeature } from "../../../core/features.ts";
+import { assertBatchesHideNothing } from "../../../core/group/batch/refusals.ts";
 import { hasIndex } from "../../../core/group/names-index.ts";
 import type { NewItems } from "../../../core/group/view.ts";
 import type { ArraySpec } from "../../../core/spec/array.ts";
@@ -96,6 +97,7 @@ async function withSource(deps: Deps, spec: TaskSpec, array: ArraySpec, given: S
   if (array.pack !== undefined)
     throw invalid("the packs of an array keep their items; submit a new array for the new ones.");
   assertClusterSupports(deps, { requires: [itemContentsFeature] });
+  if (array.batch !== undefined) assertBatchesHideNothing(given.typed);
   const { stored, total, file } = await finalSource(deps, given, spec);
   if (total === 0) throw invalid("there are no items, so the retry would drop every member.");
   const { ignoresIndex: _outdated, ...limits } = array;

@@ -7,6 +7,7 @@ import { Readable } from "node:stream";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { tarOf } from "../../../../src/archive/pack.ts";
+import { plannedCommands } from "../../../../src/cli/groups/dry-run.ts";
 import { itemBatchesFeature } from "../../../../src/core/features.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import { itemLines } from "../../../../src/present/item-notes.ts";
@@ -409,13 +410,38 @@ test.each([
   { kind: "list", items: ["https://a.test/", "https://ada:hunter2@b.test/"] },
   { kind: "list", items: ["https://ada:hunter2@b.test/", "https://a.test/"] },
   { kind: "matrix", axes: [{ name: "API_KEY", values: ["sk-0123456789abcdef0123"] }] },
-])(
-  "a batch of a $kind with a hidden value fails, because its list is not masked",
-  async (items) => {
-    const { job, ended, runs } = await start();
-    const group = await ended(await job("work", { array: { items, batch: 2 } }));
-    expect([group.state, runs]).toEqual(["ERROR", []]);
-    expect(group.reason).toContain("--secret");
-    expect(JSON.stringify(group)).not.toMatch(/hunter2|0123456789/);
-  },
-);
+])("a batch of a $kind with a hidden value is refused, as no list is masked", async (items) => {
+  const { job } = await start();
+  const error = await job("work", { array: { items, batch: 2 } }).catch((caught) => caught);
+  expect(error).toMatchObject({ code: "FIELD_INVALID", details: { field: "array" } });
+  expect(error.message).not.toMatch(/hunter2|0123456789/);
+});
+
+describe("a password in a batch", () => {
+  const url = "https://ada:hunter2@b.test/";
+  const refusal = { code: "FIELD_INVALID", details: { field: "array" } };
+  const step = (each: string) => `[steps]\nwork = { command = "work", each = ${each}, batch = 2 }`;
+
+  test("is refused in a file of items, a retry, a step and a dry run", async () => {
+    const { job, ended, upload, retryWith, workflow } = await start();
+    const items = { kind: "file", path: "list" } as const;
+    const files = [await upload("list", `a\n${url}\n`)];
+    await expect(job("work", { files, array: { items, batch: 2 } })).rejects.toMatchObject(refusal);
+    const clean = { files: [await upload("list", "a\n")], array: { items, batch: 2 } };
+    const group = await ended(await job("work", clean));
+    await expect(retryWith(group, { items, edit: { files } })).rejects.toMatchObject(refusal);
+    await expect(workflow(step(`["a", "${url}"]`))).rejects.toMatchObject(refusal);
+    const sheet = { files: [await upload("s.csv", `id,from\na,${url}\n`)] };
+    await expect(workflow(step('{ file = "s.csv" }'), sheet)).rejects.toMatchObject(refusal);
+    const array = { matrix: { FROM: ["a", url] }, batch: 2 };
+    expect(() => plannedCommands(["work"], { array })).toThrow(expect.objectContaining(refusal));
+  });
+
+  test("fails a step that reads its items when it is due", async () => {
+    const { workflow, ended, runs, steps } = await start();
+    const environment = { FROM: `a ${url}` };
+    const run = await ended(await workflow(step('{ variable = "FROM" }'), { environment }));
+    expect([await steps(run), runs]).toEqual([{ work: "ERROR" }, []]);
+    expect(JSON.stringify(run)).not.toContain("hunter2");
+  });
+});
