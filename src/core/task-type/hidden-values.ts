@@ -1,7 +1,7 @@
 // Which of the values that listings hide are also masked in a task's output.
 
 import type { Environment } from "./environment.ts";
-import { addressPasswords, isSecretName, masked } from "./mask.ts";
+import { addressPasswords, derivedCharactersMin, isSecretName, masked } from "./mask.ts";
 
 /** A shorter value, such as `4096` or `validation_loss`, occurs in ordinary output. */
 const charactersMin = 16;
@@ -65,6 +65,13 @@ export function isPath(value: string): boolean {
 function isRandomBase64(value: string): boolean {
   const capitals = value.replaceAll(/[^A-Z]/g, "").length;
   return /^[A-Za-z\d+/]{32,}=*$/.test(value) && capitals >= value.length / 6;
+}
+
+/** Returns a test for text that is the secret, or has a part of it that cannot occur by chance. */
+export function revealsSecret(secret: string): (text: string) => boolean {
+  const parts = hiddenValues({ SECRET: secret });
+  const isLong = secret.length >= derivedCharactersMin;
+  return (text) => (isLong && text === secret) || parts.some((part) => text.includes(part));
 }
 
 /** A checkpoint, or a value of a result, as it is shown. Tasks get it as it was written. */

@@ -36,7 +36,7 @@ export function maskSecrets(environment: Environment): Environment {
 }
 
 /** A shorter value, such as `true`, occurs in other text by chance. */
-const derivedCharactersMin = 6;
+export const derivedCharactersMin = 6;
 
 /** `NAME=value` in an item, up to the next such pair. */
 const itemPair = /(?<=^| )(\w+)=(?:(?! \w+=).)*/gs;

@@ -12,8 +12,9 @@ import { previewOf } from "../groups/preview.ts";
 import { someMemberLacks } from "../membership/feature-gate.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { UploadPruner } from "../retention/unused-uploads.ts";
+import type { SourceDeps } from "../submission/array-source.ts";
 import type { Submitter } from "../submission/submit.ts";
-import { arrayVariables } from "./array-input.ts";
+import { arrayVariables, assertItemsRevealNoSecret } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
 import {
   type SealDeps,
@@ -23,7 +24,7 @@ import {
   withCallersDirectory,
 } from "./seal-environment.ts";
 
-interface SubmitApiDeps extends FindUploadsDeps, SealDeps, InputsDeps {
+interface SubmitApiDeps extends SourceDeps, FindUploadsDeps, SealDeps, InputsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -42,6 +43,7 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
   const copyAhead = createCopyAhead(deps);
   async function assertAcceptable(submission: QueuedSubmission): Promise<void> {
     assertReady(deps);
+    await assertItemsRevealNoSecret(deps, submission);
     // A strict type is enforced with the type's other rules.
     if (options.strictEnvironment === true) {
       const environment = {

@@ -250,3 +250,18 @@ it.each([
   expect(() => parseSubmission({ type: "plain", secrets })).toThrow(refusal);
   expect(() => parseEdit({ secrets })).toThrow(refusal);
 });
+
+it.each([undefined, 2])("refuses items that would show a secret, with batch %s", async (batch) => {
+  const { job, upload } = await start();
+  const key = "hf_0123456789abcdef";
+  const files = [await upload("s.csv", `id,from\na,https://b.test/?key=${key}\n`)];
+  const submit = (items, PIN: string) =>
+    job("many", { secrets: { PIN }, files, array: { items, ...(batch && { batch }) } });
+  const refusal = { code: "FIELD_INVALID", message: expect.not.stringMatching(/hunter2|hf_/) };
+  const list = { kind: "list", items: ["1", "hunter2"] };
+  await expect(submit(list, "hunter2")).rejects.toMatchObject(refusal);
+  await expect(submit({ kind: "file", path: "s.csv" }, key)).rejects.toMatchObject(refusal);
+  // These occur by chance.
+  await submit(list, "1");
+  await submit(list, "hunter");
+});
