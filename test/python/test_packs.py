@@ -40,6 +40,16 @@ def test_patterns_that_grow_too_long_for_a_pack_still_apply(client):
     assert (saved / "1/kept").exists() and not (saved / "1/dropped").exists()
 
 
+def test_a_download_has_a_row_for_each_item_of_a_batch(client):
+    array = {"matrix": {"N": [1, 2]}, "batch": 2}
+    saved = client.run("echo loss=3 > $BLANKET_OUTPUT", array=array).wait().download("out")
+    assert (saved / "blanket.items.csv").read_text().splitlines() == [
+        "folder,state,item,N,loss",
+        "1,SUCCESS,N=1,1,3",
+        "1,SUCCESS,N=2,2,3",
+    ]
+
+
 def test_a_download_has_the_results_of_nested_and_packed_arrays(client):
     line = r"""[ $N = 2 ] || printf 'loss=-1e-3\nN==1;"\n' > $BLANKET_OUTPUT"""
     inner = {"in": {"command": line, "matrix": {"N": [1, 2]}, "pack": 2}}

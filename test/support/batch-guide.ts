@@ -68,6 +68,10 @@ export async function startBatchGuide(bin?: string) {
       const namesOf = (paths: string[]) => paths.map((one) => basename(one).replace(/\.\w+$/, ""));
       expect(results).toHaveLength(320);
       expect(namesOf(results).toSorted()).toEqual(namesOf(globSync("texts/*", { cwd })).toSorted());
+      for (const table of ["items.tsv", "blanket.items.csv"])
+        expect(readFileSync(join(cwd, "vectors", table), "utf8").match(/texts\//g)).toHaveLength(
+          320,
+        );
       const read = (result: string) => JSON.parse(readFileSync(join(cwd, result), "utf8"));
       return new Map(results.map((result) => [basename(result, ".json"), read(result)]));
     },

@@ -180,7 +180,8 @@ async function saveGroup(
       const member = placed(found);
       const { task } = member;
       const leaves = task.pack ? await launchedItems(client, group, member, wanted) : [member];
-      if (group.group?.kind === "array" || task.index !== null) rows.push(...leaves.map(itemRow));
+      if (group.group?.kind === "array" || task.index !== null)
+        for (const leaf of leaves) rows.push(itemRow(leaf, await table.batchOf(client, leaf)));
       leaves.forEach(table.add);
       if (wanted.outputs === true && task.outputs.length === 0) continue;
       for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
@@ -286,10 +287,13 @@ const escapes: Readonly<Record<string, string>> = {
   "\r": "\\r",
 };
 
-/** A line of `items.tsv`. The item stays in its cell, and is safe to print in a terminal. */
-export function itemRow({ task, path }: Leaf): string {
-  const item = (task.item ?? "").replaceAll(/[\\\t\n\r]/g, (one) => escapes[one] ?? one);
-  return `${path.join("/")}\t${task.state}\t${escaped(item)}\n`;
+/** A line of `items.tsv` for each item, which stays in its cell and is safe in a terminal. */
+export function itemRow({ task, path }: Leaf, batch?: readonly Pick<TaskView, "item">[]): string {
+  const lines = (batch ?? [task]).map(({ item }) => {
+    const cell = (item ?? "").replaceAll(/[\\\t\n\r]/g, (one) => escapes[one] ?? one);
+    return `${path.join("/")}\t${task.state}\t${escaped(cell)}\n`;
+  });
+  return lines.join("");
 }
 
 async function saveTable(place: string, text: string | undefined): Promise<void> {

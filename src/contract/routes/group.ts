@@ -333,6 +333,15 @@ export const Members = Type.Object(
             description: "With `items`: the columns of its row. Secret values are masked.",
           }),
         ),
+        batch: Type.Optional(
+          Type.Array(
+            Type.Object({
+              item: Type.String(),
+              variables: Type.Record(Type.String(), Type.String()),
+            }),
+            { description: "With `items`, for a batch: each of its items, with its columns." },
+          ),
+        ),
         result: Type.Optional(
           Type.Record(Type.String(), Type.String(), {
             description: "With `results`, once it has ended: what it wrote to `$BLANKET_OUTPUT`.",

@@ -111,6 +111,11 @@ export interface MembersQuery {
   readonly results?: boolean;
 }
 
+export interface ItemView {
+  readonly item: string;
+  readonly variables: Readonly<Record<string, string>>;
+}
+
 export interface MemberView {
   /** `BLANKET_INDEX`. */
   readonly index: number;
@@ -120,6 +125,8 @@ export interface MemberView {
   /** With `items`. Both are masked like the variables of a task. */
   readonly item?: string;
   readonly variables?: Readonly<Record<string, string>>;
+  /** With `items`, if the member is a batch: each of its items. */
+  readonly batch?: readonly ItemView[];
   /** With `results`, if it has ended with one. */
   readonly result?: Readonly<Record<string, string>>;
 }

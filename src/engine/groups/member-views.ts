@@ -2,9 +2,9 @@ import { BlanketError } from "../../core/errors.ts";
 import { isUnfinished } from "../../core/group/advance.ts";
 import { indexesOf } from "../../core/group/inline-items.ts";
 import type { Items } from "../../core/group/items.ts";
-import { placeIn, stepVariables } from "../../core/group/member-records.ts";
+import { type Place, placeIn, stepVariables } from "../../core/group/member-records.ts";
 import type { Plan } from "../../core/group/plan.ts";
-import type { MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
+import type { ItemView, MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
 import { itemsLabel } from "../../core/spec/batch.ts";
@@ -79,20 +79,34 @@ export async function memberViews(
   }
   if (of.step.pack === undefined) forEachStanding(deps.replica, of, count);
   else forEachItem(deps, of, (row, position, state) => count(row, indexAt(position), state));
-  const members = Array.from(page.values(), (member, at) =>
-    Object.assign(member, shownItem(of, items, offset + at)),
-  );
-  return { total, members, parts };
+  const members = [...page.values()];
+  return { total, members: items ? withItems(of, items, members, offset) : members, parts };
 }
 
-function shownItem({ group, step }: StepOf, items: Items | undefined, position: number) {
-  const place = position < (items?.count ?? 0) ? placeIn(items, position) : undefined;
-  if (place === undefined) return {};
+/** A page of batches ends early, so that it has about as many items as the largest batch. */
+function withItems(of: StepOf, items: Items, page: readonly MemberView[], offset: number) {
+  const members: MemberView[] = [];
+  let listed = 0;
+  for (const [at, member] of page.entries()) {
+    if (listed >= limits.batchItemsMax) break;
+    const place = offset + at < items.count ? placeIn(items, offset + at) : undefined;
+    members.push({ ...member, ...(place && shownItems(of, place)) });
+    listed += place?.item.batch?.length ?? 1;
+  }
+  return members;
+}
+
+function shownItems(of: StepOf, place: Place): Pick<MemberView, "item" | "variables" | "batch"> {
+  const batch = place.item.batch?.map((item) => shownItem(of, { ...place, item }));
+  if (batch === undefined) return shownItem(of, place);
+  return { item: itemsLabel(batch[0]?.item ?? "", batch.length), variables: {}, batch };
+}
+
+function shownItem({ group, step }: StepOf, place: Place): ItemView {
   const all = stepVariables(group.decided.spec, step, {}, place);
   const shown = maskDerived(all, step.name !== "").variables;
   const columns = Object.keys(place.item.variables).map((name) => [name, shown[name]]);
-  const item = itemsLabel(shown["BLANKET_ITEM"] ?? "", place.item.batch?.length);
-  return { item, variables: Object.fromEntries(columns) };
+  return { item: shown["BLANKET_ITEM"] ?? "", variables: Object.fromEntries(columns) };
 }
 
 /** Like `forEachStanding`, for the items of a packed array. Each has the pack that ran it. */

@@ -1,8 +1,9 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
+import { itemRow } from "../../../src/client/files/download.ts";
 import { createItemsTable } from "../../../src/client/files/items-table.ts";
 import { earlierResults } from "../../../src/client/uploads/earlier-results.ts";
 import { BlanketError } from "../../../src/core/errors.ts";
@@ -27,6 +28,23 @@ test("the table has every page, and the state in which a member was saved", asyn
     lines: ["1,RUNNING,a,-1", "2,SUCCESS,a,-1"],
     notices: [],
   });
+});
+
+test("both tables have a row for each item of a batch, from one listing", async () => {
+  const batch = ["a", "b\t"].map((item) => ({ item, variables: { N: item.trim() } }));
+  const member = { index: 1, state: "SUCCESS", item: "a and 1 more", variables: {}, batch };
+  const client = { members: vi.fn(async () => ({ total: 1, members: [member] })) };
+  const leaf = { task: { ...member, step: null }, path: ["1"] };
+  const table = createItemsTable();
+  table.addArrayOf("id", leaf);
+  table.add(leaf);
+  expect(itemRow(leaf, await table.batchOf(client, leaf))).toBe(
+    "1\tSUCCESS\ta\n1\tSUCCESS\tb\\t\n",
+  );
+  expect(await table.text(client, {})).toBe(
+    'folder,state,item,N\r\n1,SUCCESS,a,a\r\n1,SUCCESS,"b\t",b\r\n',
+  );
+  expect(client.members).toHaveBeenCalledOnce();
 });
 
 test.each(["NODE_SYNCING", "FILES_GONE"])("after %s it warns, and has no columns", async (code) => {

@@ -83,12 +83,18 @@ def _outer_columns(rows: dict[Folder, Json], folder: Folder) -> Json:
     return dict(rows[folder]["variables"]) if folder else {}
 
 
-def _lines(rows: dict[Folder, Json], results: dict[Folder, Json]) -> Iterator[str]:
-    columns = list(dict.fromkeys(name for row in rows.values() for name in row["variables"]))
+def _lines(members: dict[Folder, Json], results: dict[Folder, Json]) -> Iterator[str]:
+    """Each item of a batch gets a row, with the folder, state and result of its member."""
+    rows = [
+        (folder, member | one | {"variables": member["variables"] | one["variables"]})
+        for folder, member in members.items()
+        for one in member.get("batch", [member])
+    ]
+    columns = list(dict.fromkeys(name for _, row in rows for name in row["variables"]))
     names = sorted({name for result in results.values() for name in result})
     header = _with_columns(["folder", "state", "item"], columns, "row_")
     yield _line(_with_columns(header, names, "result_"))
-    for folder, row in rows.items():
+    for folder, row in rows:
         cells = ["/".join(folder), row["state"], row.get("item", "")]
         cells += (row["variables"].get(name, "") for name in columns)
         cells += (results.get(folder, {}).get(name, "") for name in names)

@@ -153,6 +153,23 @@ describe("an array", () => {
     );
   });
 
+  test("lists every item of a batch, masked, and ends a page that has many", async () => {
+    const { job, at, upload } = await start();
+    const page = ({ id }) => at((control) => control.members(id, { items: true }));
+    const files = [await upload("s.csv", "id,KEY\na,1\nb,2\nc,3\n")];
+    const rows = await job("rows", {
+      files,
+      array: { items: { kind: "file", path: "s.csv" }, batch: 2 },
+    });
+    const row = (id: string) => ({ item: id, variables: { id, KEY: "***" } });
+    expect((await page(rows)).members.map(({ batch }) => batch)).toEqual([
+      [row("a"), row("b")],
+      [row("c")],
+    ]);
+    const { total, members } = await page(await job("many", range(10_001, { batch: 10_000 })));
+    expect([total, members.length]).toEqual([2, 1]);
+  });
+
   test("gives a batch only its uploads, and compares new ones by content", async () => {
     const { job, ended, checksums, runsOf, read, again, current } = await start(trio);
     const { items, files } = await checksums(named("a b c d e f"));
