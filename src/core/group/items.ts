@@ -11,7 +11,7 @@ export interface Item {
   readonly file?: FileReference;
   /** Equal for equal files, if the item names some that `file` does not identify. */
   readonly content?: string;
-  /** Set if the member gets several items. `text` is that of the first. */
+  /** Set if the member gets several items. `text` is that of the first, as views show it. */
   readonly batch?: readonly Item[];
   /** The name of the only node that may run the member. */
   readonly node?: string;

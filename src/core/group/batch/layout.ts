@@ -1,5 +1,6 @@
 // Which items each member of a batched array gets. @see docs/protocol.md#batches
 
+import { maskDerived } from "../../task-type/mask.ts";
 import { numbered } from "../inline-items.ts";
 import type { Item, Items } from "../items.ts";
 import { itemKey, type Layout } from "../moves.ts";
@@ -9,8 +10,14 @@ export function batched(singles: Items, size: number, layout?: Layout): Items {
   return numbered(layout?.length ?? batchCount(singles.count, size), (position) => {
     const positions = layout?.[position] ?? consecutive(position, size, singles.count);
     const batch = positions.map((each) => singles.at(each));
-    return { text: batch[0]?.text ?? "", variables: {}, batch };
+    return { text: shownText(batch[0]), variables: {}, batch };
   });
+}
+
+/** A batch has no columns of its own, so a view could not tell that its item is a secret one. */
+function shownText(item: Item | undefined): string {
+  const variables = { ...item?.variables, BLANKET_ITEM: item?.text ?? "" };
+  return maskDerived(variables, false).variables["BLANKET_ITEM"] ?? "";
 }
 
 /** The layout of an array that no retry has changed. */

@@ -2,77 +2,19 @@
  * Goal: a member gets several items, and a retry repeats only those whose own inputs have changed.
  * Method: whole engines in virtual time. Each command notes the items that it finds.
  */
-import { Readable } from "node:stream";
-
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
-import { tarOf } from "../../../../src/archive/pack.ts";
-import { plannedCommands } from "../../../../src/cli/groups/dry-run.ts";
 import { itemBatchesFeature } from "../../../../src/core/features.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import { itemLines } from "../../../../src/present/item-notes.ts";
 import { changeLines } from "../../../../src/present/step-changes.ts";
-import { reading, startDataCluster } from "../../../support/data-cluster.ts";
+import { startBatchCluster as start, type Texts } from "../../../support/batch-cluster.ts";
+import { reading } from "../../../support/data-cluster.ts";
 import { range, trio } from "../../../support/group-cluster.ts";
-
-type Texts = Record<string, string>;
 
 const named = (names: string) => Object.fromEntries(names.split(" ").map((one) => [one, one]));
 
 const firstOf = (runs) => runs.find(({ environment }) => environment["BLANKET_INDEX"] === "1");
-
-async function start(names = ["rabbit"]) {
-  const lab = await startDataCluster(names);
-  const { runs, runsOf, read, ended, at, upload } = lab;
-  /** The items of each command with this label, in order. */
-  async function batches(label = "work"): Promise<string[]> {
-    const texts = await Promise.all(
-      runsOf(label).map(
-        async (run) => (await read(run, "blanket.batch")) ?? run.environment["BLANKET_ITEM"],
-      ),
-    );
-    return texts
-      .map((text) => text.replaceAll("\0", " ").trim().replaceAll(/\S*\//g, ""))
-      .toSorted();
-  }
-  return {
-    ...lab,
-    batches,
-    async again(group, options = {}, state = "SUCCESS") {
-      runs.length = 0;
-      const { steps } = await lab.retryWith(group, options);
-      const view = await ended(group);
-      expect(view.state, view.reason).toBe(state);
-      return { steps, view, ran: await batches() };
-    },
-    async tree(path: string, files: Texts) {
-      const entries = Object.entries(files).map(([name, text]) => ({
-        kind: "file" as const,
-        path: name,
-        isExecutable: false,
-        sizeBytes: text.length,
-        read: () => Readable.from([Buffer.from(text)]),
-      }));
-      return { path, unpack: true, ...(await at((control) => control.upload(tarOf(entries)))) };
-    },
-    async checksums(files: Texts) {
-      const lines = [];
-      for (const [path, text] of Object.entries(files))
-        lines.push(`${(await upload(path, text)).sha256}  ${path}\n`);
-      return {
-        items: { kind: "uploads", path: "list" } as const,
-        files: [await upload("list", lines.join(""))],
-      };
-    },
-    /** As `index:item`. */
-    async current(group, filter = {}, node?: string) {
-      const members = await lab.members(group, { ...filter, retried: false }, node);
-      return members
-        .toSorted((a, b) => a.index - b.index)
-        .map(({ index, item }) => `${index}:${item}`);
-    },
-  };
-}
 
 const onData = (files: string, batch?: number) => ({
   ...reading("texts"),
@@ -420,45 +362,5 @@ join = { command = "join", uses = [], needs = ["next"] }`;
       "b",
     ]);
     expect((await again(run, { from: ["split"] })).ran).toEqual(["a", "b"]);
-  });
-});
-
-test.each([
-  { kind: "list", items: ["https://a.test/", "https://ada:hunter2@b.test/"] },
-  { kind: "list", items: ["https://ada:hunter2@b.test/", "https://a.test/"] },
-  { kind: "matrix", axes: [{ name: "API_KEY", values: ["sk-0123456789abcdef0123"] }] },
-])("a batch of a $kind with a hidden value is refused, as no list is masked", async (items) => {
-  const { job } = await start();
-  const error = await job("work", { array: { items, batch: 2 } }).catch((caught) => caught);
-  expect(error).toMatchObject({ code: "FIELD_INVALID", details: { field: "array" } });
-  expect(error.message).not.toMatch(/hunter2|0123456789/);
-});
-
-describe("a password in a batch", () => {
-  const url = "https://ada:hunter2@b.test/";
-  const refusal = { code: "FIELD_INVALID", details: { field: "array" } };
-  const step = (each: string) => `[steps]\nwork = { command = "work", each = ${each}, batch = 2 }`;
-
-  test("is refused in a file of items, a retry, a step and a dry run", async () => {
-    const { job, ended, upload, retryWith, workflow } = await start();
-    const items = { kind: "file", path: "list" } as const;
-    const files = [await upload("list", `a\n${url}\n`)];
-    await expect(job("work", { files, array: { items, batch: 2 } })).rejects.toMatchObject(refusal);
-    const clean = { files: [await upload("list", "a\n")], array: { items, batch: 2 } };
-    const group = await ended(await job("work", clean));
-    await expect(retryWith(group, { items, edit: { files } })).rejects.toMatchObject(refusal);
-    await expect(workflow(step(`["a", "${url}"]`))).rejects.toMatchObject(refusal);
-    const sheet = { files: [await upload("s.csv", `id,from\na,${url}\n`)] };
-    await expect(workflow(step('{ file = "s.csv" }'), sheet)).rejects.toMatchObject(refusal);
-    const array = { matrix: { FROM: ["a", url] }, batch: 2 };
-    expect(() => plannedCommands(["work"], { array })).toThrow(expect.objectContaining(refusal));
-  });
-
-  test("fails a step that reads its items when it is due", async () => {
-    const { workflow, ended, runs, steps } = await start();
-    const environment = { FROM: `a ${url}` };
-    const run = await ended(await workflow(step('{ variable = "FROM" }'), { environment }));
-    expect([await steps(run), runs]).toEqual([{ work: "ERROR" }, []]);
-    expect(JSON.stringify(run)).not.toContain("hunter2");
   });
 });
