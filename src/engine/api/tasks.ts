@@ -33,6 +33,7 @@ import {
   retryGroup,
   type RetryGroupDeps,
 } from "../groups/group-actions.ts";
+import { assertKeepsItem } from "../groups/member-edit.ts";
 import { memberViews } from "../groups/member-views.ts";
 import { revisedSpec } from "../groups/replan.ts";
 import { withKeptWork } from "../groups/retry/continuation.ts";
@@ -143,8 +144,11 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     edit: async (idOrPrefix, edit, ...rest) =>
       change(idOrPrefix, async (id) => {
         const isNodeStrict = deps.options.strictEnvironment === true;
-        if (!isNodeStrict && edit.secrets === undefined) return editor.edit(id, edit, ...rest);
-        const { type } = (await deps.lookup.record(id)).decided.spec;
+        if (!isNodeStrict && (edit.secrets ?? edit.environment) === undefined)
+          return editor.edit(id, edit, ...rest);
+        const { spec, value } = (await deps.lookup.record(id)).decided;
+        const { type } = spec;
+        if (value.phase === "OPEN") await assertKeepsItem(deps, spec, edit);
         if (isNodeStrict) await assertDeclared(deps, { ...edit, type });
         return editor.edit(id, await sealSecrets(deps, type, edit), ...rest);
       }),

@@ -237,3 +237,23 @@ test("listings and counts leave members out unless asked, also after a restart",
     }
   }
 });
+
+test("an edit of a member can change any variable except those of its item", async () => {
+  const { job, upload, until, members, at } = await startGroupCluster(["rabbit"]);
+  const files = [await upload("s.csv", "id,LR\na,1\n")];
+  const array = { items: { kind: "file", path: "s.csv" } };
+  const group = await job("work", {
+    files,
+    array,
+    environment: { LABEL: "work", SEED: "1" },
+    tags: ["absent"],
+  });
+  const { id } = await until("a member exists", async () => (await members(group))[0]);
+  const edit = (environment) => at((control) => control.edit(id, { environment }));
+  for (const LR of ["2", null])
+    await expect(edit({ LR })).rejects.toMatchObject({
+      code: "FIELD_INVALID",
+      details: { name: "LR" },
+    });
+  expect((await edit({ LR: "1", SEED: "2" })).defaultEnv).toMatchObject({ LR: "1", SEED: "2" });
+});
