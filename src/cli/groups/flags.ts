@@ -1,7 +1,7 @@
 import type { NewArray, NewTask } from "../../client/submit.ts";
 import { batchConflict } from "../../core/group/batch/refusals.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
-import { nameFault, variableNameOf } from "../../core/group/item-table.ts";
+import { namedAxes } from "../../core/group/item-table.ts";
 import { limits } from "../../core/limits.ts";
 import type { ItemFormat } from "../../core/spec/array.ts";
 import { isPackSize, packSizes } from "../../core/spec/pack.ts";
@@ -194,24 +194,20 @@ function readRange(text: string, flags: GroupFlags): NewArray {
 }
 
 function readMatrix(axes: readonly string[]): Record<string, string[]> {
-  const matrix = new Map<string, string[]>();
-  for (const axis of axes) {
+  const pairs = axes.map((axis) => {
     const equals = axis.indexOf("=");
     if (equals <= 0) throw invalidFlag("--matrix", axis, "use NAME=A,B");
-    const name = variableNameOf(axis.slice(0, equals));
-    const fault = nameFault(name, new Set());
-    if (fault !== undefined) throw invalidFlag("--matrix", axis, `the text before = ${fault}`);
-    if (matrix.has(name)) {
-      throw invalidFlag("--matrix", axis, `${name} appears twice, so list all its values once`);
-    }
     const values = axis
       .slice(equals + 1)
       .split(",")
       .map((value) => value.trim());
     if (values.includes("")) throw invalidFlag("--matrix", axis, "a value is empty; use NAME=A,B");
-    matrix.set(name, values);
-  }
-  return Object.fromEntries(matrix);
+    return [axis.slice(0, equals), values] as const;
+  });
+  return namedAxes(pairs, (given, fault) => {
+    const axis = axes.findLast((each) => each.startsWith(`${given}=`)) ?? given;
+    throw invalidFlag("--matrix", axis, `the text before = ${fault}`);
+  });
 }
 
 function readLimits({ "max-parallel": parallel, "max-failures": failures }: GroupFlags): NewArray {

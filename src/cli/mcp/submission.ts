@@ -6,6 +6,7 @@ import { posix } from "node:path";
 import type { UploadFile } from "../../client/multipart.ts";
 import type { NewArray, NewTask } from "../../client/submit.ts";
 import { unfilledPlaceholder } from "../../core/group/command/braces.ts";
+import { namedAxes } from "../../core/group/item-table.ts";
 import { scriptVariable } from "../../core/task-type/command-variables.ts";
 import { forAgent } from "./advice.ts";
 import { refuseKeyStores, refuseOuterScript, uploadOf } from "./local-files.ts";
@@ -45,7 +46,7 @@ export async function submit(call: Call, input: SubmitInput): Promise<string> {
   const uploads = files.map((word) => uploadOf(call.directory, word));
   const itemFile = each === undefined ? undefined : itemUpload(call, each);
   const array = {
-    matrix,
+    matrix: matrix && namedAxes(Object.entries(matrix), refuseAxis),
     items,
     range,
     each: itemFile?.destination,
@@ -59,6 +60,10 @@ export async function submit(call: Call, input: SubmitInput): Promise<string> {
     ...(sources.length > 0 && { array }),
   };
   return send(call, request, itemFile ? [...uploads, itemFile] : uploads);
+}
+
+function refuseAxis(name: string, fault: string): never {
+  return refuse(`${JSON.stringify(name)} in matrix ${fault}.`);
 }
 
 /** An empty list counts as omitted, so a sweep over nothing would run once, with `{}` as text. */

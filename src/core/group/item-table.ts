@@ -198,7 +198,24 @@ export function variableNameOf(cell: string): string {
   return words.join("_").replace(/^\d/, "_$&");
 }
 
-export function nameFault(name: string, seen: ReadonlySet<string>): string | undefined {
+/** Names the variables of a matrix as those of a table's header. `refuse` gets a name's fault. */
+export function namedAxes<Values>(
+  axes: readonly (readonly [string, Values])[],
+  refuse: (given: string, fault: string) => never,
+): Record<string, Values> {
+  const named = new Map<string, Values>();
+  for (const [given, values] of axes) {
+    const name = variableNameOf(given);
+    const fault = named.has(name)
+      ? `sets ${name} twice, so list all its values once`
+      : nameFault(name, new Set());
+    if (fault !== undefined) refuse(given, fault);
+    named.set(name, values);
+  }
+  return Object.fromEntries(named);
+}
+
+function nameFault(name: string, seen: ReadonlySet<string>): string | undefined {
   if (!isVariableName(name)) return `cannot name a variable: ${nameAdvice}`;
   if (name.startsWith("BLANKET_")) return "starts with BLANKET_, which is reserved: rename it";
   if (seen.has(name)) return `is the second that sets the variable ${name}: rename one of them`;

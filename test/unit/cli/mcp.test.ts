@@ -5,6 +5,7 @@ import { callTool, offeredTools } from "../../../src/cli/mcp/offer.ts";
 import { submitTools, toolNameOf } from "../../../src/cli/mcp/submit-tools.ts";
 import { firstLines } from "../../../src/cli/mcp/tool.ts";
 import { limits } from "../../../src/core/limits.ts";
+import { shownTask } from "../../support/shown.ts";
 
 test("tool names suit clients that add a prefix, and differ even if a type imitates one", () => {
   const types = ["a.b", "a_b", "a-b", "A.b", "submit", ...[44, 45, 64].map((n) => "x".repeat(n))];
@@ -150,4 +151,12 @@ test("a hook's undeclared variables are arguments, except for a restricted token
   expect(sent.submit[0]).toEqual({ type: "build", environment: { COMMIT: "abc", N: 1 } });
   const [, restricted] = submitTools({ types: ["build"] }, taskTypes());
   expect(Object.keys(restricted.inputSchema.properties)).toEqual(["N"]);
+});
+
+test("a matrix names its variables as --matrix does", async () => {
+  const submit = () => ({ task: shownTask({}), created: true, warnings: [] });
+  const sweep = (matrix) => call("submit", { command: "echo {batch-size}", matrix }, { submit });
+  const { sent } = await sweep({ "batch-size": [2, 4] });
+  expect(sent.submit[0].array.matrix).toEqual({ batch_size: [2, 4] });
+  expect((await sweep({ "a-b": [1], "a.b": [2] })).sent).not.toHaveProperty("submit");
 });
