@@ -125,6 +125,7 @@ export const userFieldFlags = {
     kind: "switch",
     summary: "Run the command on a pseudo-terminal, so that it does not buffer its output.",
   },
+  "no-tty": { kind: "switch", summary: "Use no pseudo-terminal, even if the type asks for one." },
   expose: {
     kind: "texts",
     value: "NAME[=PORT][:shared]",
@@ -188,7 +189,7 @@ const readers: {
   cwd: ({ cwd }) =>
     ifGiven(cwd, (text) => (text === "" || process.platform === "win32" ? text : resolve(text))),
   stdin: ({ stdin }) => (stdin === true ? stdinFile : undefined),
-  tty: ({ tty }) => tty || undefined,
+  tty: (flags) => readOnOrOff(flags, "tty"),
   // Only `run` has their flags, because it must also attach.
   interactive: () => undefined,
   here: () => undefined,
@@ -200,7 +201,7 @@ const readers: {
     ifGiven(flags["gpu-memory"], (text) => readGpuMemory(text, refusing("--gpu-memory", text))),
   gpuModel: ({ "gpu-model": given }) =>
     given && readGpuModels(given, refusing("--gpu-model", given.join())),
-  preemptible: readPreemptible,
+  preemptible: (flags) => readOnOrOff(flags, "preemptible"),
   pool: ({ pool }) => pool,
   driver: ({ driver }) => driver,
   image: ({ image }) => image,
@@ -249,11 +250,11 @@ function refusing(flag: string, text: string) {
   };
 }
 
-function readPreemptible({
-  preemptible: isOn,
-  "no-preemptible": isOff,
-}: Flags): boolean | undefined {
-  if (isOn && isOff) throw usage("--preemptible and --no-preemptible cannot be used together.");
+/** An option that a type can switch on needs a flag that switches it off. */
+function readOnOrOff(flags: Flags, name: "preemptible" | "tty"): boolean | undefined {
+  const isOn = flags[name];
+  const isOff = flags[`no-${name}`];
+  if (isOn && isOff) throw usage(`--${name} and --no-${name} cannot be used together.`);
   return isOff ? false : isOn || undefined;
 }
 

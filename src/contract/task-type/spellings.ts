@@ -54,7 +54,7 @@ export const optionKeys = {
     schedule: null,
     instead: "list the file in files_to_include, and write `< FILE` in the command.",
   },
-  tty: { type: "tty", schedule: "tty" },
+  tty: { type: "tty", schedule: "tty", also: ["no-tty"] },
   interactive: { type: null, schedule: null, instead: noClient },
   here: { type: null, schedule: null, instead: noClient },
   ports: { type: "ports", schedule: "ports", also: ["expose"] },

@@ -1,5 +1,8 @@
 import { describe, expect, it } from "vitest";
 
+import { Run } from "../../../src/cli/commands/run.ts";
+import { Submit } from "../../../src/cli/commands/submit.ts";
+import { readUserFields } from "../../../src/cli/flags/user-fields.ts";
 import { parseSubmission } from "../../../src/contract/rest/submission.ts";
 import { nextAttempt, storableAttempt } from "../../../src/web/pages/submit/attempt.ts";
 import { blanketCommand } from "../../../src/web/pages/submit/commands.ts";
@@ -11,6 +14,8 @@ import {
 } from "../../../src/web/pages/submit/draft.ts";
 import { bodyOf, problemsOf, submissionOf } from "../../../src/web/pages/submit/submission.ts";
 import { formType } from "../../../src/web/task-form/form-type.ts";
+import { optionNames, options as optionTable } from "../../../src/web/task-form/options.ts";
+import { noneText } from "../../../src/web/task-form/texts.ts";
 import { shownTask } from "../../support/shown.ts";
 
 const type = formType({
@@ -227,4 +232,18 @@ it("repeats a key only for the same submission, and stores no hidden value with 
     nextAttempt(undefined, submission("hunter2")),
   ];
   expect(later.map(({ key }) => key === first.key)).toEqual([true, true, false, false, false]);
+});
+
+it("shows only flags that the CLI has, also for an option that is switched off", () => {
+  const shown = optionNames.flatMap((name) =>
+    ["1", "a=b", noneText, ...(optionTable[name].choices ?? [])].flatMap((text) => {
+      const submission = submissionOf({ ...emptyDraft, options: { [name]: text } }, type);
+      const command = blanketCommand(submission, { url: "http://a/", needsToken: false });
+      return command.match(/(?<= --)[\w-]+/g) ?? [];
+    }),
+  );
+  expect(shown).toContain("no-tty");
+  for (const { flags } of [Run, Submit])
+    expect(shown.filter((name) => !Object.hasOwn(flags, name))).toEqual([]);
+  expect(readUserFields({ "no-tty": true }, 0)).toEqual({ tty: false });
 });
