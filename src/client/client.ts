@@ -6,6 +6,7 @@ import type { LogOrder } from "../core/log/order.ts";
 import type { PackItem } from "../core/pack/item-view.ts";
 import type { Why } from "../core/placement/explanation.ts";
 import type { TaskTypeView } from "../core/task-type/type-view.ts";
+import type { Briefly } from "../core/task/brief.ts";
 import type { SizesView } from "../core/task/sizes.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import type { WorkerView } from "../core/worker.ts";
@@ -110,6 +111,8 @@ export interface Client
    */
   submitAll(tasks: readonly NewTask[]): Promise<readonly ListOutcome[]>;
   tasks(query: TaskQuery): Promise<readonly TaskView[]>;
+  /** Like `tasks`, with only the fields that a reader of results needs. */
+  briefTasks(query: TaskQuery): Promise<readonly Briefly[]>;
   /** Ignores `limit`. */
   countTasks(query: TaskQuery): Promise<number>;
   /** `limit` shortens only the list of tasks, and not the total. */
@@ -275,6 +278,8 @@ function taskRequests(http: Http) {
     api(`PUT /task/:id/${action}`, { id }, undefined, noTimeout);
   return {
     tasks: (query) => api("GET /task/", query),
+    briefTasks: (query) =>
+      api("GET /task/", query, undefined, { headers: { prefer: "return=minimal" } }),
     countTasks: ({ count: _count, ...query }) => api("GET /task/?count=true", query),
     sizes: (query) => api("GET /sizes", query, undefined, noTimeout),
     task: (id) => api("GET /task/:id", { id }),

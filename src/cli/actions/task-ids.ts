@@ -288,7 +288,9 @@ async function recentOnly(client: Client, all: AllOf, query: TaskQuery): Promise
 }
 
 /** Leaves out the tasks that the caller can neither read nor change, and says how many. */
-export async function* withoutPrivate<T extends TaskView>(tasks: AsyncIterable<T>) {
+export async function* withoutPrivate<T extends { readonly private?: true | undefined }>(
+  tasks: AsyncIterable<T>,
+) {
   let skipped = 0;
   try {
     for await (const task of tasks) {

@@ -4,7 +4,13 @@ import type { Client } from "../../client/client.ts";
 import { hasCode } from "../../client/failures.ts";
 import { readAhead } from "../../client/files/read-ahead.ts";
 import type { SearchOptions } from "../../client/files/search-log.ts";
-import { isAboutMember, type Leaf, leavesOf, placeOf } from "../../client/follow/members.ts";
+import {
+  briefSource,
+  isAboutMember,
+  type Leaf,
+  leavesOf,
+  placeOf,
+} from "../../client/follow/members.ts";
 import { itemsOf, selectOutput } from "../../client/follow/pack-items.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { undefinedIf } from "../../core/errors.ts";
@@ -13,18 +19,19 @@ import { logStreams } from "../../core/log/live.ts";
 import { logLossText } from "../../core/log/loss.ts";
 import { type LogFinding, type LogGap, type LogMatch, searchLog } from "../../core/log/search.ts";
 import type { ReadAnswer } from "../../core/peer/reads.ts";
+import { type Briefly, isWhole } from "../../core/task/brief.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Filter } from "../flags/filter.ts";
 import { shortId } from "../present/short-id.ts";
 import { selectedPages } from "../ps/task-pages.ts";
 
-type Found = { readonly task: TaskView } & (
+type Found = { readonly task: Briefly } & (
   | LogMatch
   | { readonly kind: "problem"; readonly text: string }
 );
 
 /** A task, or an item of a pack. */
-type Searched = TaskView & { readonly leaf?: Leaf };
+type Searched = Briefly & { readonly leaf?: Leaf<Briefly> };
 
 /** With `attempt`, a pack is searched as a whole, which includes all attempts of its items. */
 type Selection = Filter & Pick<SearchOptions, "attempt"> & { readonly step?: string | undefined };
@@ -40,17 +47,18 @@ export async function* tasksIn(
   if (root.pack) return yield* partsOf(client, { task: root, path: [] }, filter);
   if (!root.group) return yield root;
   // The node would apply the other filters to nested groups too, and hide their members.
-  for await (const leaf of leavesOf(client, root, { filter: { step } }))
+  for await (const leaf of leavesOf(briefSource(client), root, { filter: { step } }))
     yield* partsOf(client, leaf, filter);
 }
 
 async function* partsOf(
   client: Client,
-  leaf: Leaf,
+  leaf: Leaf<Briefly>,
   { states, nodes }: Filter,
 ): AsyncGenerator<Searched> {
-  if (leaf.task.state === "SUCCESS" && states?.includes("SUCCESS") === false) return;
-  for (const part of leaf.task.pack ? await itemsOf(client, leaf) : [leaf]) {
+  const { task: member } = leaf;
+  if (member.state === "SUCCESS" && states?.includes("SUCCESS") === false) return;
+  for (const part of member.pack ? await itemsOf(client, { ...leaf, task: member }) : [leaf]) {
     const { task } = part;
     if (nodes?.includes(task.node ?? "") === false) continue;
     // Its items are unknown, so they may be in any state, and a match in any of them.
@@ -107,8 +115,9 @@ export async function* searchLogs(
   }
 }
 
-function hasLog({ group, startedAt, attempts }: TaskView): boolean {
-  return group !== null || startedAt !== null || attempts.length > 0;
+function hasLog(task: Briefly): boolean {
+  if (!isWhole(task)) return true;
+  return task.group !== null || task.startedAt !== null || task.attempts.length > 0;
 }
 
 function withFindings(
@@ -158,7 +167,7 @@ async function* findingsIn(
 }
 
 async function* searchTask(
-  task: TaskView,
+  task: Briefly,
   findings: AsyncIterable<LogFinding> | Iterable<LogFinding>,
 ): AsyncGenerator<Found> {
   const problem = (what: string, why: string) =>
@@ -187,6 +196,6 @@ export function matchText({ task, stream, line, text, isExcerpt }: Found & LogMa
   return `${label(task)}:${stream}:${line}:${text}${isExcerpt ? " [cut from a longer line]" : ""}`;
 }
 
-function label(task: TaskView): string {
+function label(task: Briefly): string {
   return `${shortId(task.id)} ${placeOf(task).join("/")}`.trimEnd();
 }

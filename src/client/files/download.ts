@@ -15,12 +15,19 @@ import type { Unpacked } from "../../archive/unpack.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import type { ReadAnswer } from "../../core/peer/reads.ts";
+import { type Briefly, isWhole } from "../../core/task/brief.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
 import { escaped } from "../../present/escape.ts";
 import { invalidFlag, refuseFlags } from "../../present/invalid-flag.ts";
 import type { Observer } from "../api/observer.ts";
-import { isAboutMember, leavesOf, type Leaf, type OutputSource } from "../follow/members.ts";
+import {
+  briefSource,
+  isAboutMember,
+  leavesOf,
+  type Leaf,
+  type OutputSource,
+} from "../follow/members.ts";
 import { itemsOf } from "../follow/pack-items.ts";
 import { eachAtOnce } from "../follow/requests.ts";
 import { recorded } from "./download-record.ts";
@@ -34,6 +41,8 @@ import type { ResultRequests } from "./results.ts";
 import { isArchiveName, saveDirectory, saveListed } from "./save-archive.ts";
 import { savePack } from "./save-pack.ts";
 import { orStoredOutputs } from "./stored-outputs.ts";
+
+type Member = Leaf<Briefly>;
 
 export type FileSource = OutputSource & ResultRequests & ItemSource;
 
@@ -133,7 +142,7 @@ function partOf({ changed = false, exclude = [], environments = true, copies }: 
 /** `archive` is the tarball in base64, if it has arrived with those of other members. */
 function saveOne(
   client: FileSource,
-  { task, item }: Pick<Leaf, "task" | "item">,
+  { task, item }: Pick<Member, "task" | "item">,
   place: string,
   wanted: Wanted,
   { folder, archive }: { readonly folder?: string; readonly archive?: string | undefined } = {},
@@ -171,20 +180,29 @@ async function saveGroup(
   const sum = { members: 0, files: 0, bytes: 0 };
   const rows: string[] = [];
   const table = createItemsTable();
-  const placed = ({ task, path }: Leaf) => ({ task, path: path.slice(step === undefined ? 0 : 1) });
-  const onMember = (id: string, member: Leaf) => table.addArrayOf(id, placed(member));
+  const placed = ({ task, path }: Member) => ({
+    task,
+    path: path.slice(step === undefined ? 0 : 1),
+  });
+  const onMember = (id: string, member: Member) => table.addArrayOf(id, placed(member));
 
   /** Each list has one member, one item with inputs, or the items of one pack. */
-  async function* downloads(): AsyncGenerator<readonly Leaf[]> {
-    for await (const found of leavesOf(client, group, { filter: { step }, onMember })) {
+  async function* downloads(): AsyncGenerator<readonly Member[]> {
+    for await (const found of leavesOf(briefSource(client), group, {
+      filter: { step },
+      onMember,
+    })) {
       const member = placed(found);
       const { task } = member;
-      const leaves = task.pack ? await launchedItems(client, group, member, wanted) : [member];
+      const leaves = task.pack
+        ? await launchedItems(client, group, { ...member, task }, wanted)
+        : [member];
       if (group.group?.kind === "array" || task.index !== null)
         for (const leaf of leaves) rows.push(itemRow(leaf, await table.batchOf(client, leaf)));
       leaves.forEach(table.add);
       if (wanted.outputs === true && task.outputs.length === 0) continue;
-      for (const leaf of leaves) if (!hasRun(leaf)) onUnstarted?.(leaf);
+      for (const leaf of leaves)
+        if (isWhole(leaf.task) && !hasRun(leaf)) onUnstarted?.({ ...leaf, task: leaf.task });
       const savable = leaves.filter((leaf) => hasRun(leaf) && hasFolder(leaf, omitted));
       yield* Map.groupBy(savable, downloadKey).values();
     }
@@ -205,13 +223,7 @@ async function saveGroup(
       sum.members += leaves.length;
       sum.files += files;
       sum.bytes += bytes;
-      if (omissions !== undefined) {
-        const named = omissions.named.map((one) => ({
-          ...one,
-          path: folder === "." ? one.path : `${folder}/${one.path}`,
-        }));
-        omitted.addAll({ ...omissions, named });
-      }
+      if (omissions !== undefined) omitted.addAll(below(folder, omissions));
     } catch (error) {
       omitUnavailable(omitted, leaves, error);
     }
@@ -226,12 +238,18 @@ async function saveGroup(
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
 }
 
-type WithTarball = readonly [leaves: readonly Leaf[], answers: readonly ReadAnswer[]];
+function below(folder: string, omissions: Omissions): Omissions {
+  if (folder === ".") return omissions;
+  const named = omissions.named.map((one) => ({ ...one, path: `${folder}/${one.path}` }));
+  return { ...omissions, named };
+}
+
+type WithTarball = readonly [leaves: readonly Member[], answers: readonly ReadAnswer[]];
 
 /** The items that share the tarball of their pack take only one request anyway. */
 function withTarballs(
   client: FileSource,
-  downloads: AsyncIterable<readonly Leaf[]>,
+  downloads: AsyncIterable<readonly Member[]>,
   wanted: Wanted,
 ): AsyncIterable<WithTarball> {
   return readAhead(client, downloads, {
@@ -246,7 +264,7 @@ function withTarballs(
   });
 }
 
-function downloadKey(leaf: Leaf): string {
+function downloadKey(leaf: Member): string {
   return sharesTarball(leaf) ? leaf.task.id : leaf.path.join("/");
 }
 
@@ -258,25 +276,25 @@ async function launchedItems(client: FileSource, { group }: TaskView, pack: Leaf
 }
 
 /** The tarball of a pack without inputs has all files of its items. */
-function sharesTarball({ item }: Leaf): boolean {
+function sharesTarball({ item }: Member): boolean {
   return item?.hasInputs === false;
 }
 
 /** Rethrows an error that concerns other members too. */
-function omitUnavailable(omitted: OmissionList, leaves: readonly Leaf[], error: unknown): void {
+function omitUnavailable(omitted: OmissionList, leaves: readonly Member[], error: unknown): void {
   if (!isAboutMember(error)) throw error;
   for (const { path } of leaves)
     omitted.add({ path: `${path.join("/")}/`, reason: error.message, isLoss: true });
 }
 
 /** A step may have a name that Windows does not allow, such as `aux`. Its files are then a loss. */
-function hasFolder({ path }: Leaf, omitted: OmissionList): boolean {
+function hasFolder({ path }: Member, omitted: OmissionList): boolean {
   const reason = whyUnsavable(path.join("/"));
   if (reason !== undefined) omitted.add({ path: `${path.join("/")}/`, reason, isLoss: true });
   return reason === undefined;
 }
 
-function hasRun({ task }: Leaf): boolean {
+function hasRun({ task }: Member): boolean {
   return task.startedAt !== null;
 }
 
@@ -288,7 +306,7 @@ const escapes: Readonly<Record<string, string>> = {
 };
 
 /** A line of `items.tsv` for each item, which stays in its cell and is safe in a terminal. */
-export function itemRow({ task, path }: Leaf, batch?: readonly Pick<TaskView, "item">[]): string {
+export function itemRow({ task, path }: Member, batch?: readonly Pick<TaskView, "item">[]): string {
   const lines = (batch ?? [task]).map(({ item }) => {
     const cell = (item ?? "").replaceAll(/[\\\t\n\r]/g, (one) => escapes[one] ?? one);
     return `${path.join("/")}\t${task.state}\t${escaped(cell)}\n`;

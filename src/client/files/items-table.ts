@@ -4,6 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { cellsIn, csvLine, defused, withColumns } from "../../core/group/csv.ts";
 import { resultNames } from "../../core/group/results.ts";
 import type { ItemView, MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
+import type { Briefly } from "../../core/task/brief.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Observer } from "../api/observer.ts";
 import { isAboutMember, type Leaf } from "../follow/members.ts";
@@ -23,11 +24,11 @@ interface ArrayQuery {
 
 export interface ItemsTable {
   /** Takes a member of the group `id`, after the groups that contain it. */
-  addArrayOf(id: string, member: Leaf): void;
+  addArrayOf(id: string, member: Leaf<Briefly>): void;
   /** Takes a member as the download has found it. */
-  readonly add: (leaf: Leaf) => void;
+  readonly add: (leaf: Leaf<Briefly>) => void;
   /** The items of a member that is a batch. If the node cannot list them, `text` warns. */
-  batchOf(client: ItemSource, leaf: Leaf): Promise<readonly ItemView[] | undefined>;
+  batchOf(client: ItemSource, leaf: Leaf<Briefly>): Promise<readonly ItemView[] | undefined>;
   /** A row for each item of their arrays. Undefined if there is no array. */
   text(client: ItemSource, observer: Observer): Promise<string | undefined>;
 }

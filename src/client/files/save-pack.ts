@@ -7,8 +7,8 @@ import type { Unpacked } from "../../archive/unpack.ts";
 import { logName, logStreams, streamOfLog } from "../../core/log/live.ts";
 import { type LogLoss, logLossText } from "../../core/log/loss.ts";
 import { inEachFolder } from "../../core/output/exclude.ts";
+import type { Briefly } from "../../core/task/brief.ts";
 import type { LogStream } from "../../core/task/results.ts";
-import type { TaskView } from "../../core/task/task-view.ts";
 import type { Observer } from "../api/observer.ts";
 import type { Leaf, OutputSource } from "../follow/members.ts";
 import { bytesOf, outputOf } from "../follow/pack-items.ts";
@@ -38,8 +38,8 @@ async function moveFolders(staging: string, directory: string): Promise<void> {
 /** Saves items that one pack ran into `directory`, each in a folder with its files and logs. */
 export async function savePack(
   client: ResultRequests & OutputSource,
-  { id, outputs: patterns }: TaskView,
-  items: readonly Leaf[],
+  { id, outputs: patterns }: Briefly,
+  items: readonly Leaf<Briefly>[],
   directory: string,
   { outputs, exclude = [], environments = true, ...observer }: PackOptions,
 ): Promise<Unpacked> {
@@ -87,7 +87,7 @@ function withoutLogs({ count, lost, named }: Omissions): Omissions {
   return { count: count - logs, lost: lost - logs, named: others };
 }
 
-async function saveLog(client: OutputSource, leaf: Leaf, stream: LogStream, path: string) {
+async function saveLog(client: OutputSource, leaf: Leaf<Briefly>, stream: LogStream, path: string) {
   let sizeBytes = 0;
   const losses: LogLoss[] = [];
   async function* chunks(): AsyncGenerator<Uint8Array> {

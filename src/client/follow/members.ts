@@ -4,6 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { StepView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
 import type { PackItem } from "../../core/pack/item-view.ts";
+import type { Briefly } from "../../core/task/brief.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { LogOptions, OutputItem } from "../log.ts";
@@ -12,8 +13,9 @@ import { patiently } from "./requests.ts";
 import { cursorAfter, pagesOf } from "./task-pages.ts";
 import { pollTask, type WaitSource } from "./wait.ts";
 
-export interface MemberSource extends WaitSource {
-  tasks(query: TaskQuery): Promise<readonly TaskView[]>;
+export interface MemberSource<T extends Briefly = TaskView> extends WaitSource {
+  tasks(query: TaskQuery): Promise<readonly T[]>;
+  briefTasks?(query: TaskQuery): Promise<readonly Briefly[]>;
   countTasks(query: TaskQuery): Promise<number>;
   steps(id: string): Promise<readonly StepView[]>;
   items(id: string, options?: { readonly logs?: boolean }): Promise<readonly PackItem[]>;
@@ -23,7 +25,7 @@ export interface OutputSource extends MemberSource {
   readOutput(id: string, options: LogOptions & { follow: boolean }): AsyncIterable<OutputItem>;
 }
 
-export interface Walk {
+export interface Walk<T extends Briefly = TaskView> {
   readonly filter?: TaskQuery;
   /** If set, waits for members that have yet to be launched, until the group ends or it aborts. */
   readonly following?: AbortSignal | undefined;
@@ -31,12 +33,12 @@ export interface Walk {
   /** A gang is a leaf. */
   readonly keepsGangs?: boolean;
   /** Gets every member, also one that is a group, with the id of the group that lists it. */
-  readonly onMember?: (id: string, member: Leaf) => void;
+  readonly onMember?: (id: string, member: Leaf<T>) => void;
 }
 
 /** A member that is not a group, and its place: step names and indexes, outermost first. */
-export interface Leaf {
-  readonly task: TaskView;
+export interface Leaf<T extends Briefly = TaskView> {
+  readonly task: T;
   readonly path: readonly string[];
   /** The `columns` of its group. */
   readonly columns?: readonly string[] | undefined;
@@ -52,13 +54,18 @@ export type Piece = Exclude<OutputItem, { kind: "end" }>;
 
 export const pollMs = 200;
 
+/** For a walk that only reads the results of the members. */
+export function briefSource(source: MemberSource): MemberSource<Briefly> {
+  return { ...source, tasks: (query) => source.briefTasks?.(query) ?? source.tasks(query) };
+}
+
 /** Like {@link membersOf}, but each member that is a group is replaced by its own members. */
-export async function* leavesOf(
-  source: MemberSource,
+export async function* leavesOf<T extends Briefly>(
+  source: MemberSource<T>,
   group: TaskView,
-  walk: Walk = {},
+  walk: Walk<T> = {},
   above: readonly string[] = [],
-): AsyncGenerator<Leaf> {
+): AsyncGenerator<Leaf<T | TaskView>> {
   if (walk.keepsGangs && group.group?.gang) return yield { task: group, path: above };
   for await (const task of membersOf(source, group, walk)) {
     const path = [...above, ...placeOf(task)];
@@ -74,18 +81,18 @@ export function untilEnded(source: WaitSource, id: string, signal: AbortSignal):
   return pollTask(source, id, { signal, seenAt: Date.now() });
 }
 
-export function placeOf({ step, index }: TaskView): readonly string[] {
+export function placeOf({ step, index }: Briefly): readonly string[] {
   return [step ?? [], index ?? []].flat().map(String);
 }
 
 /** Yields a group's current members in the order of its steps and items, a few pages at a time. */
-export async function* membersOf(
-  source: MemberSource,
+export async function* membersOf<T extends Briefly>(
+  source: MemberSource<T>,
   group: TaskView,
-  walk: Walk = {},
-): AsyncGenerator<TaskView> {
+  walk: Walk<T> = {},
+): AsyncGenerator<T> {
   const { following, pageSize = limits.listPage } = walk;
-  const ask = <T>(request: () => Promise<T>) => patiently(request, following);
+  const ask = <A>(request: () => Promise<A>) => patiently(request, following);
   const query = { ...walk.filter, parent: group.id, retried: false };
   const list = { source, pageSize, following, ask, isRetried: group.attempt > 0 };
   if (group.group?.kind !== "workflow") {
@@ -120,27 +127,27 @@ function isLaunched(step: StepView | undefined): boolean {
   return step !== undefined && (step.task !== null || step.counts !== null);
 }
 
-function inPlanOrder(members: readonly TaskView[], steps: readonly StepView[]) {
+function inPlanOrder<T extends Briefly>(members: readonly T[], steps: readonly StepView[]) {
   const numbers = new Map(steps.map(({ name }, number) => [name, number]));
-  const numberOf = ({ step }: TaskView) => numbers.get(step ?? "") ?? 0;
+  const numberOf = ({ step }: T) => numbers.get(step ?? "") ?? 0;
   return members
     .filter((member) => isLaunched(steps[numberOf(member)]))
     .toSorted((a, b) => numberOf(a) - numberOf(b) || indexOf(a) - indexOf(b));
 }
 
-function indexOf({ index }: TaskView): number {
+function indexOf({ index }: Briefly): number {
   return index ?? 0;
 }
 
 /** The members of one array or one step. */
-interface List {
-  readonly source: MemberSource;
+interface List<T extends Briefly> {
+  readonly source: MemberSource<T>;
   readonly query: TaskQuery;
   readonly pageSize: number;
   readonly following: AbortSignal | undefined;
   /** A retry may have moved members without replacing any. */
   readonly isRetried: boolean;
-  ask<T>(request: () => Promise<T>): Promise<T>;
+  ask<A>(request: () => Promise<A>): Promise<A>;
   /** Whether no further member will be launched. */
   hasEnded(): Promise<boolean>;
 }
@@ -152,7 +159,7 @@ const runsMax = 20;
  * A node lists members in launch order, in which indexes ascend until a retry of the group starts
  * over. This merges the ascending runs.
  */
-async function* inIndexOrder(list: List): AsyncGenerator<TaskView> {
+async function* inIndexOrder<T extends Briefly>(list: List<T>): AsyncGenerator<T> {
   const all = await runStarts(list);
   const isShuffled = all.length > runsMax;
   const starts = isShuffled ? [undefined, all.at(-1)] : all;
@@ -161,7 +168,9 @@ async function* inIndexOrder(list: List): AsyncGenerator<TaskView> {
     if (isShuffled && number === 0) return sortedRun(list, next);
     return next === undefined && list.following ? liveRun(list, cursor) : run(list, cursor, next);
   });
-  const heads = await Promise.all(runs.map(async (one) => (await one.next()).value));
+  const heads: (T | undefined)[] = await Promise.all(
+    runs.map(async (one) => (await one.next()).value),
+  );
   for (;;) {
     const least = Math.min(...heads.map((head) => (head ? indexOf(head) : Infinity)));
     const due = heads.flatMap((head, number) => (head && indexOf(head) === least ? number : []));
@@ -174,15 +183,15 @@ async function* inIndexOrder(list: List): AsyncGenerator<TaskView> {
 }
 
 type Cursor = string | undefined;
-type Run = AsyncGenerator<TaskView, undefined>;
+type Run<T> = AsyncGenerator<T, undefined>;
 
 /** The cursor before each run. Reads the whole list only if the group has been retried. */
-async function runStarts(list: List): Promise<readonly Cursor[]> {
+async function runStarts(list: List<Briefly>): Promise<readonly Cursor[]> {
   const { parent, step } = list.query;
   const starts: Cursor[] = [undefined];
   const replaced = await list.ask(() => list.source.countTasks({ parent, step, retried: true }));
   if (replaced === 0 && !list.isRetried) return starts;
-  let last: TaskView | undefined;
+  let last: Briefly | undefined;
   for await (const member of run(list, undefined, undefined)) {
     if (last !== undefined && indexOf(member) <= indexOf(last)) starts.push(cursorAfter(last));
     last = member;
@@ -191,7 +200,11 @@ async function runStarts(list: List): Promise<readonly Cursor[]> {
 }
 
 /** The members after the cursor `from`, up to the one at the cursor `to`. */
-async function* run({ source, query, pageSize, ask }: List, from: Cursor, to: Cursor): Run {
+async function* run<T extends Briefly>(
+  { source, query, pageSize, ask }: List<T>,
+  from: Cursor,
+  to: Cursor,
+): Run<T> {
   const pages = pagesOf(
     (page) => ask(() => source.tasks({ ...query, ...page, cursor: page.cursor ?? from })),
     false,
@@ -209,16 +222,16 @@ async function* run({ source, query, pageSize, ask }: List, from: Cursor, to: Cu
 }
 
 /** The members up to the one at the cursor `to`, sorted in memory. */
-async function* sortedRun(list: List, to: Cursor): Run {
-  const members: TaskView[] = [];
+async function* sortedRun<T extends Briefly>(list: List<T>, to: Cursor): Run<T> {
+  const members: T[] = [];
   for await (const member of run(list, undefined, to)) members.push(member);
   yield* members.toSorted((a, b) => indexOf(a) - indexOf(b));
 }
 
 /** The members after the cursor `from`, including those that are launched later. */
-async function* liveRun(list: List, from: Cursor): Run {
+async function* liveRun<T extends Briefly>(list: List<T>, from: Cursor): Run<T> {
   let cursor = from;
-  let last: TaskView | undefined;
+  let last: T | undefined;
   let stride = 1;
   let doubted: string | undefined;
   for (;;) {

@@ -4,6 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { holeText } from "../../core/log/hole.ts";
 import { itemView, type PackItem } from "../../core/pack/item-view.ts";
+import type { Briefly } from "../../core/task/brief.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { hasFailed } from "../../core/task/state.ts";
 import { hasCode } from "../failures.ts";
@@ -115,7 +116,7 @@ export async function* followItems(
 /** The output of a member or an item. */
 export async function* outputOf(
   client: OutputSource,
-  { task, item, output }: Leaf,
+  { task, item, output }: Leaf<Briefly>,
   options: LogOptions & { readonly follow: boolean },
 ): AsyncGenerator<OutputItem> {
   if (output) yield* selectOutput(await output(), options);

@@ -3,19 +3,21 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import type { TaskQuery } from "../task-query.ts";
 
 /** Fetches one page of a list of tasks. A short page is the last. */
-export type TaskList = (
+export type TaskList<T = TaskView> = (
   page: Pick<TaskQuery, "cursor" | "reverseSort"> & { readonly limit: number },
-) => Promise<readonly TaskView[]>;
+) => Promise<readonly T[]>;
 
-export type Pages = AsyncGenerator<readonly TaskView[]>;
+export type Pages<T = TaskView> = AsyncGenerator<readonly T[]>;
+
+type Position = Pick<TaskView, "createdAt" | "id">;
 
 /** Yields at least one page. Uses a cursor, because an offset skips tasks if others leave. */
-export async function* pagesOf(
-  list: TaskList,
+export async function* pagesOf<T extends Position>(
+  list: TaskList<T>,
   newestFirst: boolean,
   count = Infinity,
   size: number = limits.listPage,
-): Pages {
+): Pages<T> {
   let cursor: string | undefined;
   for (let left = count; left > 0; left -= size) {
     const limit = Math.min(left, size);
@@ -28,6 +30,6 @@ export async function* pagesOf(
 }
 
 /** The same as `formatTaskCursor`, whose time parser would slow down the start of `ps`. */
-export function cursorAfter({ createdAt, id }: TaskView): string {
+export function cursorAfter({ createdAt, id }: Position): string {
   return `${Date.parse(createdAt)}-${id}`;
 }

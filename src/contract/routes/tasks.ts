@@ -171,6 +171,15 @@ export const listTasks = {
   isForRestricted: true,
   summary: "List tasks, oldest first.",
   query: TaskQuery,
+  headers: Type.Object({
+    Prefer: Type.Optional(
+      Type.String({
+        description:
+          "With `return=minimal`, a task that has started, and is neither a group nor a pack, may have only `id`, `state`, `parent`, `step`, `index`, `item`, `node`, `attempt`, `retryOf`, `outputs`, `result`, `createdAt`, `startedAt` and `group`.",
+        examples: ["return=minimal"],
+      }),
+    ),
+  }),
   answers: { 200: Type.Union([Type.Array(Task), Type.Integer()]) },
   answerHeaders: { Link: 'The path of the next page (`rel="next"`). Absent on the last page.' },
   errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS"],

@@ -7,6 +7,7 @@ import { gunzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
+import { listTasks } from "../../../src/contract/routes/tasks.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { startLiveRest, type LiveRest } from "../../support/live-rest.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
@@ -46,6 +47,24 @@ describe("pages of tasks", () => {
       ]);
     },
   );
+});
+
+it("a minimal list shortens only the plain tasks that have started", async () => {
+  const rest = await startRest();
+  const startedAt = "2027-01-08T10:00:00.000Z";
+  const tasks = [
+    shownTask({ id: "plain", startedAt }),
+    shownTask({ id: "waiting", startedAt: null }),
+    shownTask({ id: "pack", startedAt, pack: { size: 1, items: "S" } }),
+  ];
+  for (const task of tasks) rest.control.put(task);
+  const answer = await rest.ask("GET", "/task/", { headers: { prefer: "return=minimal" } });
+  await rest.stop();
+  const [plain, ...others] = answer.json();
+  expect(others).toEqual(tasks.slice(1));
+  expect(tasks[0]).toMatchObject(plain);
+  const named = listTasks.headers.properties.Prefer.description.match(/(?<=`)\w+(?=`)/g);
+  expect(Object.keys(plain)).toEqual(named);
 });
 
 describe("a long answer", () => {

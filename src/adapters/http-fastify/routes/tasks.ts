@@ -1,4 +1,4 @@
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyReply } from "fastify";
 
 import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
@@ -22,6 +22,7 @@ import { restrictionOf } from "../../../core/access/caller.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { SortKey } from "../../../core/group/results.ts";
 import { limits } from "../../../core/limits.ts";
+import { briefly } from "../../../core/task/brief.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { LogControl } from "../../../ports/control/logs.ts";
@@ -150,7 +151,9 @@ function serveList(app: FastifyInstance, control: TaskControl, sendLongList: Sen
       const tasks = await visible.list(filter, page);
       const last = tasks.length === page.limit ? tasks.at(-1) : undefined;
       if (last !== undefined) reply.header("link", `<${nextPage(request.url, last)}>; rel="next"`);
-      void reply.code(200).send(tasks);
+      const isBrief = /\breturn=minimal\b/.test(String(request.headers["prefer"] ?? ""));
+      // The schema of the route describes whole tasks, and that of the header what is left out.
+      void (reply as FastifyReply).code(200).send(isBrief ? tasks.map(briefly) : tasks);
     }
     await (page.limit > limits.listPage ? sendLongList(send) : send());
     return reply;
