@@ -60,12 +60,13 @@ function layoutOf(results: string, attempts: string, moved: (from: string, to: s
   const presentPath = (id: TaskId): string => `${results}/${id}`;
   const earlierPath = (id: TaskId, attempt: number): string => `${results}/${id}@${attempt}`;
 
+  /** The names in `attempts`, to which nothing else adds. Each read of a task's file asks. */
+  let linked: Set<string> | undefined;
+  const linkedIds = () => (linked ??= new Set(exists(attempts) ? readdirSync(attempts) : []));
+
   function presentAttempt(id: TaskId): number {
-    const mark = `${attempts}/${id}`;
-    // Most tasks have no link, and an lstat is cheaper than an exception.
-    if (!exists(mark)) return 1;
     try {
-      return Number(readlinkSync(mark));
+      return linkedIds().has(id) ? Number(readlinkSync(`${attempts}/${id}`)) : 1;
     } catch (error) {
       if (errnoOf(error) === "ENOENT") return 1;
       throw diskFault(error, attempts);
@@ -93,6 +94,7 @@ function layoutOf(results: string, attempts: string, moved: (from: string, to: s
     else await putAside(presentPath(id), earlierPath(id, present), unstarted.includes(present));
     moved(presentPath(id), earlierPath(id, present));
     const mark = join(attempts, id);
+    linkedIds().add(id);
     mkdirSync(attempts, { recursive: true });
     rmSync(`${mark}.new`, { force: true });
     symlinkSync(String(attempt), `${mark}.new`);
@@ -104,7 +106,12 @@ function layoutOf(results: string, attempts: string, moved: (from: string, to: s
     return earlierPath(id, attempt);
   }
 
-  return { presentPath, presentAttempt, pathsOf, pathOf, makeRoom };
+  function removeLink(id: TaskId): void {
+    if (presentAttempt(id) > 1) rmSync(join(attempts, id), { force: true });
+    linkedIds().delete(id);
+  }
+
+  return { presentPath, presentAttempt, pathsOf, pathOf, makeRoom, removeLink };
 }
 
 export function createTaskDirectories(dataDirectory: string): TaskDirectories {
@@ -163,7 +170,7 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
       const paths = pathsOf(id);
       rmSync(tailPathOf(id), { force: true });
       const left = await removeEach(paths);
-      if (presentAttempt(id) > 1) rmSync(join(attempts, id), { force: true });
+      layout.removeLink(id);
       if (left.length > 0) throw notDeleted(left);
     },
   };
