@@ -6,7 +6,7 @@ import type { TaskPosition } from "../../core/task/filter.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 
 /** A pagination cursor, such as `1795514400000-<id>`. It is valid on every node. */
-export function formatTaskCursor({ createdAt, id }: TaskView): string {
+export function formatTaskCursor({ createdAt, id }: Pick<TaskView, "createdAt" | "id">): string {
   return `${parseTime(createdAt)}-${id}`;
 }
 

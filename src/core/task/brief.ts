@@ -17,27 +17,8 @@ export interface BriefView extends Pick<
 
 export type Briefly = TaskView | BriefView;
 
-/** Any other task stays whole, because its reader must look into it or explain it. */
-export function briefly(task: TaskView): Briefly {
-  const { startedAt, group } = task;
-  if (startedAt === null || group !== null || task.pack || task.private) return task;
-  return {
-    id: task.id,
-    state: task.state,
-    parent: task.parent,
-    step: task.step,
-    index: task.index,
-    item: task.item,
-    node: task.node,
-    attempt: task.attempt,
-    retryOf: task.retryOf,
-    outputs: task.outputs,
-    result: task.result,
-    createdAt: task.createdAt,
-    startedAt,
-    group,
-  };
-}
+/** A task in a list that was asked for briefly, or not. */
+export type Listed<IsBrief extends boolean> = TaskView | (IsBrief extends true ? BriefView : never);
 
 export function isWhole(task: Briefly): task is TaskView {
   return "attempts" in task;

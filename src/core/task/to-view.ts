@@ -82,7 +82,7 @@ export interface ViewFacts {
 export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
   const { value, spec } = record.decided;
   const started = record.started[value.n];
-  const outcome = value.phase === "CLOSED" ? finalOutcome(record) : record.ended[value.n];
+  const outcome = outcomeOf(record);
   const shown = shownVariables(record, started, context);
   const timeoutMs = boundedTimeout(
     spec,
@@ -116,6 +116,11 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     ...(context.kept && { kept: context.kept }),
     ...timeFields(record, started, outcome, context),
   };
+}
+
+export function outcomeOf(record: TaskRecord): Outcome | undefined {
+  const { value } = record.decided;
+  return value.phase === "CLOSED" ? finalOutcome(record) : record.ended[value.n];
 }
 
 function placeFields(

@@ -9,6 +9,7 @@ import { isGroup, isPack } from "../../core/spec/kinds.ts";
 import type { Membership } from "../../core/spec/progress.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
 import { runLine } from "../../core/stream/run-line.ts";
+import type { Listed } from "../../core/task/brief.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
 import { withStayOfRetry } from "../../core/task/stay.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
@@ -179,9 +180,9 @@ function queries(deps: TaskApiDeps): Pick<TaskControl, "list" | "count" | "sizes
     return selection;
   }
   return {
-    async list(filter, page) {
+    async list(...request) {
       assertLoaded(deps);
-      return list(deps, filter, page);
+      return list(deps, ...request);
     },
     count: async (filter) => deps.listing.count(await selected(filter)),
     sizes: async (filter) => gatherSizes(deps, await deps.listing.ids(await selected(filter))),
@@ -199,18 +200,20 @@ async function showWithFile(deps: TaskApiDeps, record: TaskRecord): ReturnType<t
   return withGroupCommits(deps.replica, record, await showOne(deps, record));
 }
 
-async function list(
+async function list<IsBrief extends boolean>(
   deps: TaskApiDeps,
   filter: TaskFilter,
   page: TaskPage,
-): ReturnType<TaskControl["list"]> {
+  isBrief?: IsBrief,
+): Promise<readonly Listed<IsBrief>[]> {
   const { folds, ...selection } = await resolved(deps, filter);
   const records = asksForLast(selection, page)
     ? await newestTask(deps, selection)
     : await deps.listing.page(selection, page);
   const specs = records.map(({ decided }) => decided.spec);
   await readFilesToShow(deps, specs, "local");
-  const views = await showRenumbered(deps, records, selection.parent as TaskId | undefined);
+  const parent = selection.parent as TaskId | undefined;
+  const views = await showRenumbered(deps, records, parent, isBrief);
   return views.map((task) => {
     const foldedRuns = folds?.get(task.id);
     return foldedRuns ? Object.assign(task, { foldedRuns }) : task;

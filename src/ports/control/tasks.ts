@@ -10,6 +10,7 @@ import type {
 import type { TaskId } from "../../core/ids.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import type { Revisions } from "../../core/register/revision.ts";
+import type { Listed } from "../../core/task/brief.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
 import type { SizesView } from "../../core/task/sizes.ts";
@@ -21,7 +22,12 @@ import type { ResultNode } from "../files.ts";
  * `revisions` when the change is decided.
  */
 export interface TaskControl {
-  list(filter: TaskFilter, page: TaskPage): Promise<readonly TaskView[]>;
+  /** With `isBrief`, a task may lack the fields that a reader of its results does not need. */
+  list<IsBrief extends boolean = false>(
+    filter: TaskFilter,
+    page: TaskPage,
+    isBrief?: IsBrief,
+  ): Promise<readonly Listed<IsBrief>[]>;
   count(filter: TaskFilter): Promise<number>;
   sizes(filter: TaskFilter): Promise<SizesView>;
   /** @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED */

@@ -49,22 +49,17 @@ describe("pages of tasks", () => {
   );
 });
 
-it("a minimal list shortens only the plain tasks that have started", async () => {
-  const rest = await startRest();
-  const startedAt = "2027-01-08T10:00:00.000Z";
-  const tasks = [
-    shownTask({ id: "plain", startedAt }),
-    shownTask({ id: "waiting", startedAt: null }),
-    shownTask({ id: "pack", startedAt, pack: { size: 1, items: "S" } }),
-  ];
-  for (const task of tasks) rest.control.put(task);
-  const answer = await rest.ask("GET", "/task/", { headers: { prefer: "return=minimal" } });
-  await rest.stop();
-  const [plain, ...others] = answer.json();
-  expect(others).toEqual(tasks.slice(1));
-  expect(tasks[0]).toMatchObject(plain);
+it("a minimal list shortens only the tasks that have started", async () => {
+  const live = await startLiveRest();
+  await live.taskIn("SUCCESS");
+  await live.taskIn("WAITING");
+  const whole = (await live.ask("GET", "/task/")).json();
+  const brief = (await live.ask("GET", "/task/", { headers: { prefer: "return=minimal" } })).json();
+  await live.stop();
   const named = listTasks.headers.properties.Prefer.description.match(/(?<=`)\w+(?=`)/g);
-  expect(Object.keys(plain)).toEqual(named);
+  const shortened = (task) => Object.fromEntries(named.map((field) => [field, task[field]]));
+  expect(whole).toHaveLength(2);
+  expect(brief).toEqual(whole.map((task) => (task.state === "SUCCESS" ? shortened(task) : task)));
 });
 
 describe("a long answer", () => {

@@ -22,9 +22,8 @@ import { restrictionOf } from "../../../core/access/caller.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { SortKey } from "../../../core/group/results.ts";
 import { limits } from "../../../core/limits.ts";
-import { briefly } from "../../../core/task/brief.ts";
+import type { Briefly } from "../../../core/task/brief.ts";
 import { isFinal } from "../../../core/task/state.ts";
-import type { TaskView } from "../../../core/task/task-view.ts";
 import type { LogControl } from "../../../ports/control/logs.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { submitterOf } from "../callers.ts";
@@ -148,19 +147,19 @@ function serveList(app: FastifyInstance, control: TaskControl, sendLongList: Sen
     const { filter, page, count } = parseTaskQuery(request.query);
     if (count) return visible.count(filter);
     async function send(): Promise<void> {
-      const tasks = await visible.list(filter, page);
+      const isBrief = /\breturn=minimal\b/.test(String(request.headers["prefer"] ?? ""));
+      const tasks = await visible.list(filter, page, isBrief);
       const last = tasks.length === page.limit ? tasks.at(-1) : undefined;
       if (last !== undefined) reply.header("link", `<${nextPage(request.url, last)}>; rel="next"`);
-      const isBrief = /\breturn=minimal\b/.test(String(request.headers["prefer"] ?? ""));
       // The schema of the route describes whole tasks, and that of the header what is left out.
-      void (reply as FastifyReply).code(200).send(isBrief ? tasks.map(briefly) : tasks);
+      void (reply as FastifyReply).code(200).send(tasks);
     }
     await (page.limit > limits.listPage ? sendLongList(send) : send());
     return reply;
   });
 }
 
-function nextPage(url: string, last: TaskView): string {
+function nextPage(url: string, last: Briefly): string {
   const query = new URLSearchParams(url.split("?", 2)[1]);
   query.delete("offset");
   query.set("cursor", formatTaskCursor(last));

@@ -48,7 +48,7 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
   const { rows } = deps.replica;
   return {
     actingAs: (actor, api) => ({
-      list: (filter, page) => api.list(withMine(actor, filter), page),
+      list: (filter, ...rest) => api.list(withMine(actor, filter), ...rest),
       count: (filter) => api.count(withMine(actor, filter)),
       sizes: (filter) => api.sizes(withMine(actor, filter)),
       ranking: (id, filter, ranking) => api.ranking(id, withMine(actor, filter), ranking),

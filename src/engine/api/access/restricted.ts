@@ -78,7 +78,7 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
     return narrowed({ ...filter, parent: (await deps.lookup.record(parent, types)).id });
   }
   return {
-    list: async (filter, page) => api.list(await visible(filter), page),
+    list: async (filter, ...rest) => api.list(await visible(filter), ...rest),
     count: async (filter) => api.count(await visible(filter)),
     sizes: async (filter) => api.sizes(await visible(filter)),
     archived: (filter, page, signal) => api.archived(narrowed(filter), page, signal),

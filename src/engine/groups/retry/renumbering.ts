@@ -11,6 +11,7 @@ import type { TaskRecord } from "../../../core/record/record.ts";
 import type { FileReference } from "../../../core/spec/file-reference.ts";
 import type { Progress } from "../../../core/spec/progress.ts";
 import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
+import type { Listed } from "../../../core/task/brief.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { storeText } from "../../files/blob-text.ts";
 import { replicateBlobs } from "../../files/replicate-blobs.ts";
@@ -86,13 +87,14 @@ type ShowDeps = Pick<InputsDeps, "replica" | "plans"> & { readonly presenter: Ta
  * Shows tasks, each member that a retry has kept with the index that its item has now. `parent` is
  * the group that was asked for, which may continue the members' own.
  */
-export async function showRenumbered(
+export async function showRenumbered<IsBrief extends boolean = false>(
   deps: ShowDeps,
   records: readonly TaskRecord[],
   parent?: TaskId,
-): Promise<readonly TaskView[]> {
+  isBrief?: IsBrief,
+): Promise<readonly Listed<IsBrief>[]> {
   const plans = new Map<TaskId, Plan | undefined>();
-  const views = [...deps.presenter.showAll(records)];
+  const views = [...deps.presenter.showAll(records, isBrief)];
   for (const [place, view] of views.entries()) {
     const member = records[place]?.decided.spec.member;
     if (member?.index === undefined) continue;
