@@ -44,27 +44,28 @@ export async function* tasksIn(
 ): AsyncGenerator<Searched> {
   if (root.private) return yield root;
   if (root.pack && attempt !== undefined) return yield { ...root, index: null };
-  if (root.pack) return yield* partsOf(client, { task: root, path: [] }, filter);
+  if (root.pack) return yield* await partsOf(client, { task: root, path: [] }, filter);
   if (!root.group) return yield root;
   // The node would apply the other filters to nested groups too, and hide their members.
   for await (const leaf of leavesOf(briefSource(client), root, { filter: { step } }))
-    yield* partsOf(client, leaf, filter);
+    for (const part of await partsOf(client, leaf, filter)) yield part;
 }
 
-async function* partsOf(
+async function partsOf(
   client: Client,
   leaf: Leaf<Briefly>,
   { states, nodes }: Filter,
-): AsyncGenerator<Searched> {
+): Promise<readonly Searched[]> {
   const { task: member } = leaf;
-  if (member.state === "SUCCESS" && states?.includes("SUCCESS") === false) return;
-  for (const part of member.pack ? await itemsOf(client, { ...leaf, task: member }) : [leaf]) {
+  if (member.state === "SUCCESS" && states?.includes("SUCCESS") === false) return [];
+  const parts = member.pack ? await itemsOf(client, { ...leaf, task: member }) : [leaf];
+  return parts.flatMap((part): Searched | readonly [] => {
     const { task } = part;
-    if (nodes?.includes(task.node ?? "") === false) continue;
+    if (nodes?.includes(task.node ?? "") === false) return [];
     // Its items are unknown, so they may be in any state, and a match in any of them.
-    if (task.pack) yield { ...task, index: null };
-    else if (states?.includes(task.state) !== false) yield { ...task, leaf: part };
-  }
+    if (task.pack) return { ...task, index: null };
+    return states?.includes(task.state) === false ? [] : { leaf: part, ...task };
+  });
 }
 
 /** Oldest first. A member counts if it matches, or if its group does. */

@@ -168,6 +168,7 @@ async function* inIndexOrder<T extends Briefly>(list: List<T>): AsyncGenerator<T
     if (isShuffled && number === 0) return sortedRun(list, next);
     return next === undefined && list.following ? liveRun(list, cursor) : run(list, cursor, next);
   });
+  if (runs.length === 1) return yield* runs[0] ?? [];
   const heads: (T | undefined)[] = await Promise.all(
     runs.map(async (one) => (await one.next()).value),
   );

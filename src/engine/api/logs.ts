@@ -151,6 +151,8 @@ async function searchLog(state: State, request: SearchRequest, signal: AbortSign
   const losses = [...ended, ...(await cutsOfItems(logsOf(state, attempt), streams))];
   async function* findings(): LogFindings {
     for (const stream of streams) {
+      // Most tasks leave one log empty.
+      if ((await files.logSize(id, stream, attempt)) === 0) continue;
       for await (const batch of await files.searchLog({ id, stream, attempt, text }))
         yield batch.filter((finding) => finding.kind !== "places");
     }
