@@ -100,7 +100,7 @@ function ratio(what: string, ms: number, otherMs: number, atMost: number): Row {
   return { what: `CPU time of ${what}`, value: ms / otherMs, unit: "×", budget: { atMost }, note };
 }
 
-/** The budget is for a build that asks for each task separately, such as 0.5.0. */
+/** The budget is for a build that asks for each task separately, and whose backup has results. */
 async function againstBuild({ quick, against }: BenchContext): Promise<readonly Row[]> {
   const size = quick ? 500 : 5_500;
   const measure = (checkout: string | undefined) =>
