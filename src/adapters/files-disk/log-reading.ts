@@ -35,21 +35,27 @@ function untilHole(directory: string, stream: LogStream, offset: number, bytes: 
 
 /** Keeps the offsets of the file. Reading on into its hole throws FILE_UNKNOWN. */
 export function guardedLog(directory: string, stream: LogStream, file: ResultFile): ResultFile {
-  async function* read(start = 0): AsyncGenerator<Uint8Array> {
-    let offset = Math.max(0, start - tokenBytesMax);
-    let behind: Uint8Array = new Uint8Array();
-    for await (const chunk of file.read(offset)) {
-      const window = maskTokens(joinChunks([behind, chunk]));
-      const skipped = Math.max(0, start - offset);
-      const wanted = window.subarray(behind.length + skipped);
-      const whole = untilHole(directory, stream, offset + skipped, wanted);
-      behind = window.slice(-tokenBytesMax);
-      offset += chunk.length;
-      if (whole.length > 0) yield whole;
-      if (whole.length < wanted.length) throw cutMeanwhile(stream);
-    }
+  return { ...file, read: (start = 0) => readGuarded(directory, stream, file, start) };
+}
+
+async function* readGuarded(
+  directory: string,
+  stream: LogStream,
+  file: ResultFile,
+  start: number,
+): AsyncGenerator<Uint8Array> {
+  let offset = Math.max(0, start - tokenBytesMax);
+  let behind: Uint8Array = new Uint8Array();
+  for await (const chunk of file.read(offset)) {
+    const window = maskTokens(joinChunks([behind, chunk]));
+    const skipped = Math.max(0, start - offset);
+    const wanted = window.subarray(behind.length + skipped);
+    const whole = untilHole(directory, stream, offset + skipped, wanted);
+    behind = window.slice(-tokenBytesMax);
+    offset += chunk.length;
+    if (whole.length > 0) yield whole;
+    if (whole.length < wanted.length) throw cutMeanwhile(stream);
   }
-  return { ...file, read };
 }
 
 function cutMeanwhile(stream: LogStream): BlanketError {

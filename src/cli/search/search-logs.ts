@@ -144,11 +144,13 @@ function started<T>(source: AsyncGenerator<T>): AsyncIterable<T> {
   const first = source.next();
   // The reader gets the error when its turn comes.
   first.catch(() => undefined);
-  return (async function* () {
-    const { done, value } = await first;
-    if (!done) yield value;
-    yield* source;
-  })();
+  return continued(first, source);
+}
+
+async function* continued<T>(first: Promise<IteratorResult<T>>, rest: AsyncIterable<T>) {
+  const { done, value } = await first;
+  if (!done) yield value;
+  yield* rest;
 }
 
 /** Searches an item's log here if the list of items included it. */

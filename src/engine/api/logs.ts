@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
+import type { LogLoss } from "../../core/log/loss.ts";
 import { offsetInRest } from "../../core/log/rest.ts";
 import type { LogFindings } from "../../core/log/search.ts";
 import { newestAttemptOf } from "../../core/record/holder.ts";
@@ -145,20 +146,26 @@ function logsOf({ deps, id, files, item }: State, attempt: number | undefined): 
 }
 
 async function searchLog(state: State, request: SearchRequest, signal: AbortSignal) {
-  const { deps, id, files } = state;
-  const { text, streams } = request;
   const { attempt, ended } = await startSearch(state, request);
-  const losses = [...ended, ...(await cutsOfItems(logsOf(state, attempt), streams))];
-  async function* findings(): LogFindings {
-    for (const stream of streams) {
-      // Most tasks leave one log empty.
-      if ((await files.logSize(id, stream, attempt)) === 0) continue;
-      for await (const batch of await files.searchLog({ id, stream, attempt, text }))
-        yield batch.filter((finding) => finding.kind !== "places");
-    }
-    if (losses.length > 0) yield losses.map((loss) => ({ kind: "loss", ...loss }));
+  const losses = [...ended, ...(await cutsOfItems(logsOf(state, attempt), request.streams))];
+  const findings = findingsOf(state, request, attempt, losses);
+  return withSlot(findings, state.deps.streamSlots.take(signal));
+}
+
+/** Not a closure, because V8 creates a prototype for each generator function. */
+async function* findingsOf(
+  { id, files }: State,
+  { text, streams }: SearchRequest,
+  attempt: number,
+  losses: readonly LogLoss[],
+): LogFindings {
+  for (const stream of streams) {
+    // Most tasks leave one log empty.
+    if ((await files.logSize(id, stream, attempt)) === 0) continue;
+    for await (const batch of await files.searchLog({ id, stream, attempt, text }))
+      yield batch.filter((finding) => finding.kind !== "places");
   }
-  return withSlot(findings(), deps.streamSlots.take(signal));
+  if (losses.length > 0) yield losses.map((loss) => ({ kind: "loss", ...loss }));
 }
 
 async function findInLog(state: State, request: FindRequest, signal: AbortSignal) {
