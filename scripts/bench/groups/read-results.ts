@@ -10,6 +10,7 @@ import { withCluster } from "../cluster/with-cluster.ts";
 import { run } from "../command.ts";
 import type { BenchContext, Figure, Row } from "../figure.ts";
 import { exactCpuMs } from "../process-facts.ts";
+import { median } from "../statistics.ts";
 import { runToSuccess } from "./requests.ts";
 
 const pythonPackage = fileURLToPath(new URL("../../../clients/python/src", import.meta.url));
@@ -56,42 +57,38 @@ function withArray<T>(
   );
 }
 
-/** The least CPU time that a command and the nodes take together in a few rounds. */
-async function cpuMsOf(
-  { nodes, out }: Sweep,
-  rounds: number,
-  command: readonly string[],
-  usesNodes = true,
-): Promise<number> {
-  const ofNodes = () =>
-    (usesNodes ? nodes : []).reduce((sum, node) => sum + exactCpuMs(node.process.pid ?? 0), 0);
+/** The CPU time that a command and the nodes take together. */
+async function cpuMsOf({ nodes, out }: Sweep, command: readonly string[]): Promise<number> {
+  const ofNodes = () => nodes.reduce((sum, node) => sum + exactCpuMs(node.process.pid ?? 0), 0);
   // The record of downloads must not go into the home directory.
   const env = { ...process.env, XDG_STATE_HOME: `${out}.state` };
   const script = 'TIMEFORMAT="%3U %3S"; { time "$@" >/dev/null 2>&3; } 3>&2 2>&1';
-  let least = Infinity;
-  for (let round = 0; round < rounds; round += 1) {
-    const before = ofNodes();
-    const times = await run("bash", ["-c", script, "bash", ...command], { env });
-    const [user = 0, system = 0] = times.replaceAll(",", ".").split(" ").map(Number);
-    least = Math.min(least, (user + system) * 1_000 + ofNodes() - before);
-    rmSync(out, { recursive: true, force: true });
-  }
-  return least;
+  const before = ofNodes();
+  const times = await run("bash", ["-c", script, "bash", ...command], { env });
+  const nodesMs = ofNodes() - before;
+  const [user = 0, system = 0] = times.replaceAll(",", ".").split(" ").map(Number);
+  rmSync(out, { recursive: true, force: true });
+  return (user + system) * 1_000 + nodesMs;
 }
 
 async function againstTools(sweep: Sweep, size: number, quick: boolean): Promise<readonly Row[]> {
   const { nodes, url, id, out } = sweep;
-  const rounds = quick ? 2 : 3;
+  /** The two take turns, because the speed of a shared machine drifts within seconds. */
+  async function inPairs(what: string, own: string[], tool: string[], atMost: number) {
+    const [ownMs, toolMs]: [number[], number[]] = [[], []];
+    for (let pair = 0; pair < (quick ? 3 : 9); pair += 1) {
+      ownMs.push(await cpuMsOf(sweep, [launcher, ...own, "-u", url]));
+      toolMs.push(await cpuMsOf({ ...sweep, nodes: [] }, tool));
+    }
+    const members = `${size.toLocaleString("en")} members`;
+    return ratio(`${what}, ${members}`, median(ownMs), median(toolMs), atMost);
+  }
   const results = nodes.map(({ dataDirectory }) => join(dataDirectory, "results"));
   const untar = 'mkdir "$0"; for each; do tar -C "$each" -c . | tar -C "$0" -x; done';
-  const get = await cpuMsOf(sweep, rounds, [launcher, "get", id, out, "-u", url]);
-  const tar = await cpuMsOf(sweep, rounds, ["sh", "-c", untar, out, ...results], false);
-  const search = await cpuMsOf(sweep, rounds, [launcher, "logs", id, "--grep", "1", "-u", url]);
-  const grep = await cpuMsOf(sweep, rounds, ["grep", "-r", "1", ...results], false);
-  const members = `${size.toLocaleString("en")} members`;
+  const grep = ["grep", "-r", "1", ...results];
   return [
-    ratio(`get : tar, ${members}`, get, tar, 8),
-    ratio(`logs --grep : grep -r, ${members}`, search, grep, 12),
+    await inPairs("get : tar", ["get", id, out], ["sh", "-c", untar, out, ...results], 8),
+    await inPairs("logs --grep : grep -r", ["logs", id, "--grep", "1"], grep, 12),
   ];
 }
 
@@ -106,7 +103,7 @@ async function againstBuild({ quick, against }: BenchContext): Promise<readonly 
   const measure = (checkout: string | undefined) =>
     withArray(size, checkout, async (sweep) => {
       const cost = (command: string) =>
-        cpuMsOf(sweep, 1, [launcherOf(checkout), command, sweep.out, "-u", sweep.url]);
+        cpuMsOf(sweep, [launcherOf(checkout), command, sweep.out, "-u", sweep.url]);
       return { export: await cost("export"), backup: await cost("backup") };
     });
   const own = await measure(undefined);
