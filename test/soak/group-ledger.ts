@@ -5,8 +5,8 @@ import type { GroupJob } from "./workload.ts";
 
 /** Tracks each accepted array or workflow of one kind until it has ended at every node. */
 export interface GroupLedger {
-  /** Submits a group to the next node. Only an accepted group is tracked. */
-  submit(nodes: readonly Api[]): Promise<void>;
+  /** Submits a group to the next node, with these fields too. Only an accepted group is tracked. */
+  submit(nodes: readonly Api[], fields?: object): Promise<void>;
   audit(nodes: readonly Api[], now: number): Promise<void>;
   counts(): GroupCounts;
 }
@@ -29,10 +29,10 @@ export function createGroupLedger(job: GroupJob, readStarts: () => Starts): Grou
   let sent = 0;
 
   return {
-    async submit(nodes) {
+    async submit(nodes, fields) {
       const node = nodes[sent % nodes.length];
       sent += 1;
-      const id = await trySubmit(node, submission);
+      const id = await trySubmit(node, { ...submission, ...fields });
       if (id === undefined) {
         counts.refused += 1;
         return;

@@ -1,5 +1,6 @@
 import type { Api } from "./api.ts";
 import type { Ledger } from "./ledger.ts";
+import { dataSet } from "./workload.ts";
 
 export const taskEveryMs = 200;
 /** Each kind of group is submitted once in this time. */
@@ -15,8 +16,19 @@ export function startLoad(ledger: Ledger, nodes: () => readonly Api[]): () => Pr
     pending.add(submission);
   }
 
+  async function useData(): Promise<void> {
+    await ledger.data.submit(nodes());
+    const chosen = ledger.data.nextToRead();
+    if (chosen === undefined) return;
+    const environment = { ROUND: String(chosen.round) };
+    await ledger.dataArrays.submit(nodes(), {
+      data: [`${dataSet}@${chosen.version}`],
+      environment,
+    });
+  }
+
   // A quarter of the interval apart, so the arrays come every 30 s.
-  const turns = [ledger.plainArrays, ledger.workflows, ledger.packedArrays, undefined];
+  const turns = [ledger.plainArrays, ledger.workflows, ledger.packedArrays, { submit: useData }];
   let turn = 0;
   function submitGroup(): void {
     const groups = turns[turn % turns.length];

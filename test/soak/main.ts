@@ -1,9 +1,10 @@
 /**
  * Runs real nodes for hours: `npm run soak -- --hours 8 --nodes 3`.
  *
- * The load is five tasks a second, plus arrays, workflows and schedules. Every five minutes, one
- * node is killed, stopped or replaced. All accepted work must end at every node, no item or tick
- * may run twice, and the heaps of the nodes that are never restarted must not grow.
+ * The load is five tasks a second, plus arrays, workflows, schedules and a new version of a data
+ * set each minute. Every five minutes, one node is killed, stopped or replaced. All accepted work
+ * must end at every node, no item or tick may run twice, no version may be lost or misread, and the
+ * heaps of the nodes that are never restarted must not grow.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,8 +12,11 @@ import { join } from "node:path";
 import process from "node:process";
 import { setTimeout as pause } from "node:timers/promises";
 
+import { createClient } from "../../src/client/index.ts";
 import type { Api } from "./api.ts";
 import { startCrew, type Crew } from "./crew.ts";
+import type { DataWriter } from "./data-ledger.ts";
+import { createDataSource } from "./data-source.ts";
 import { heapOptions } from "./heap.ts";
 import { fillHistory } from "./history.ts";
 import { createLedger, type Ledger } from "./ledger.ts";
@@ -21,7 +25,7 @@ import { readOptions, usage, type Options } from "./options.ts";
 import { isBroken, renderProgress, renderReport } from "./report.ts";
 import { readStarts } from "./start-log.ts";
 import { createWatch, type Watch } from "./watch.ts";
-import { writeTypes } from "./workload.ts";
+import { dataSet, writeTypes } from "./workload.ts";
 
 const hourMs = 3_600_000;
 const changeEveryMs = 300_000;
@@ -48,6 +52,7 @@ async function soak({ durationMs, nodeCount }: Options): Promise<void> {
   const place = mkdtempSync(join(tmpdir(), "blanket-soak-"));
   // The nodes keep all their files in this directory, which is removed on exit.
   process.env["TMPDIR"] = place;
+  process.env["XDG_CACHE_HOME"] = join(place, "cache");
   process.env["NODE_OPTIONS"] = heapOptions;
   process.once("exit", () => rmSync(place, { recursive: true, force: true, maxRetries: 5 }));
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
@@ -59,19 +64,38 @@ async function soak({ durationMs, nodeCount }: Options): Promise<void> {
   const crew = await startCrew(types, nodeCount);
   try {
     await fillHistory(crew.nodes(), tasksKept);
-    await judge(crew, startLog, durationMs);
+    await judge(crew, dataWriter(crew, join(place, "data")), startLog, durationMs);
   } finally {
     await crew.dispose();
   }
 }
 
+function dataWriter(crew: Crew, directory: string): DataWriter {
+  const change = createDataSource(directory);
+  const clientOf = (node: number) => createClient({ url: crew.nodes()[node]?.url });
+  return {
+    put(node, round) {
+      change(round);
+      return clientOf(node).putData(dataSet, directory);
+    },
+    remove: (node, version) => clientOf(node).removeData(`${dataSet}@${version}`),
+  };
+}
+
 /** Prints the report after an error too, because the run may have taken hours. */
-async function judge(crew: Crew, startLog: string, durationMs: number): Promise<void> {
+async function judge(
+  crew: Crew,
+  writer: DataWriter,
+  startLog: string,
+  durationMs: number,
+): Promise<void> {
   const now = Date.now();
   const period = { from: now + firstTickAfterMs, to: now + durationMs };
-  const ledger = createLedger(period, () => readStarts(startLog));
+  const ledger = createLedger(period, () => readStarts(startLog), writer);
   const watch = createWatch(crew);
   try {
+    // A schedule needs its data set.
+    await ledger.data.submit(crew.nodes());
     for (const ticks of ledger.ticks) await ticks.createSchedule(crew.nodes()[0] as Api);
     await work(crew, ledger, watch, durationMs);
     await settle(crew, ledger);

@@ -49,13 +49,21 @@ export function renderReport({ samples, counts }: Report): string {
   ].join("\n");
 }
 
-function countLines({ tasks, groups, schedules, started, repeated }: Counts): readonly string[] {
+function countLines({
+  tasks,
+  groups,
+  data,
+  schedules,
+  started,
+  repeated,
+}: Counts): readonly string[] {
   return [
     `tasks: ${tasks.accepted} accepted, ${tasks.refused} not accepted, ${tasks.lost.length} lost`,
     ...groups.map(
       ({ kind, accepted, refused, succeeded }) =>
         `${kind}s: ${accepted} accepted, ${refused} not accepted, ${succeeded} succeeded`,
     ),
+    `data set: ${data.accepted} versions put, ${data.removed} removed, ${data.refused} calls failed`,
     ...schedules.flatMap(({ name, due, succeeded, skipped }) => [
       `schedule ${name}: ${due} ticks, ${succeeded} succeeded, ${skipped.length} skipped`,
       ...[...Map.groupBy(skipped, (reason) => reason)].map(

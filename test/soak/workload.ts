@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 /** An array or a workflow run. */
 export interface GroupJob {
-  readonly kind: "array" | "packed array" | "workflow";
+  readonly kind: "array" | "packed array" | "workflow" | "data array";
   readonly submission: { readonly type: string; readonly array?: object };
   /** The name under which each item or step logs its start. */
   readonly members: readonly string[];
@@ -43,11 +43,21 @@ export const workflow: GroupJob = {
   members: ["write", "read"],
 };
 
+export const dataSet = "soak";
+
+/** Each submission adds a version of the data set, and its round as `ROUND`. */
+export const dataArray: GroupJob = {
+  kind: "data array",
+  submission: { type: "soak-reader", array: { range: "1-6" } },
+  members: indexes(6),
+};
+
 export const schedules: readonly ScheduleJob[] = [
   { name: "skipping", everySeconds: 10, type: "soak-tick", overlap: "skip" },
   { name: "queueing", everySeconds: 15, type: "soak-tick", overlap: "queue" },
   // A schedule's task cannot be an array, so this one is a workflow with an array step.
   { name: "sweeping", everySeconds: 30, type: "soak-sweep", overlap: "skip", members: indexes(4) },
+  { name: "reading", everySeconds: 60, type: "soak-newest", overlap: "skip" },
 ];
 
 /** The shortest that Blanket allows, so that memory and disk reach a steady state early. */
@@ -62,10 +72,14 @@ export function writeTypes(directory: string, startLog: string): void {
   const log = (line: string) => `echo "${line}" >> "${startLog}"`;
   const logStep = log("$BLANKET_GROUP $BLANKET_STEP");
   const logItem = log("$BLANKET_GROUP $BLANKET_INDEX");
+  const logTick = log("$BLANKET_SCHEDULE $BLANKET_SCHEDULED_AT");
+  const checkData = 'cd "$BLANKET_DATA_SOAK" && sha256sum --quiet -c sums';
   const types = {
     soak: 'command = "sleep 0.1"',
     "soak-item": `command = '${logItem}'`,
-    "soak-tick": `command = '${log("$BLANKET_SCHEDULE $BLANKET_SCHEDULED_AT")}'`,
+    "soak-tick": `command = '${logTick}'`,
+    "soak-reader": `command = '${logItem} && ${checkData} && test "$(cat round)" = "$ROUND"'`,
+    "soak-newest": `data = ["${dataSet}"]\ncommand = '${logTick} && ${checkData}'`,
     "soak-sweep": `[steps.sweep]\narray = "1-4"\ncommand = '${logItem}'`,
     // Random data is a new blob in each run.
     "soak-flow": `

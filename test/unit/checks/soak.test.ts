@@ -4,7 +4,9 @@
  */
 import { expect, test } from "vitest";
 
+import { BlanketError } from "../../../src/core/errors.ts";
 import type { Api } from "../../soak/api.ts";
+import { createDataLedger } from "../../soak/data-ledger.ts";
 import { createGroupLedger } from "../../soak/group-ledger.ts";
 import { createLedger } from "../../soak/ledger.ts";
 import { readOptions } from "../../soak/options.ts";
@@ -29,6 +31,8 @@ function startsOf(...lines: readonly string[]) {
 }
 
 const noTicks = { from: 1, to: 0 };
+const stored = { version: 1, digest: "a" };
+const writer = { put: async () => stored, remove: async () => undefined };
 
 test("--nodes defaults to ten", () => {
   expect(readOptions(["--minutes", "2"])).toEqual({ durationMs: 120_000, nodeCount: 10 });
@@ -73,6 +77,28 @@ test.for([
   expect(ledger.counts()).toMatchObject({ open: 0, succeeded: problem ? 0 : 1, problems });
 });
 
+test.for([
+  { name: "is whole", versions: [stored], isLost: false },
+  { name: "is unknown", versions: [], isLost: true },
+  { name: "has other files", versions: [{ ...stored, digest: "b" }], isLost: true },
+  { name: "has no copy", versions: [stored], cause: "lost", isLost: true },
+  { name: "has one copy", versions: [stored], cause: "one-copy", isLost: false },
+])("a version of the data set that $name", async ({ versions, cause, isLost }) => {
+  const problems = cause ? [{ version: 1, cause }] : [];
+  const nodes = [{ request: async () => Response.json({ versions, problems }) }];
+  const ledger = createDataLedger(writer);
+  await ledger.submit(nodes);
+  await ledger.audit(nodes, Date.now() + openMsMax);
+  expect(ledger.counts().problems).toEqual(isLost ? ["soak@1 is lost"] : []);
+});
+
+test("a cluster that refuses every put fails the soak", async () => {
+  const put = () => Promise.reject(new BlanketError("NODE_AWAY", "no node is there."));
+  const ledger = createLedger(noTicks, startsOf(), { ...writer, put });
+  await ledger.data.submit([nodeWith([])]);
+  expect(isBroken({ samples: new Map(), counts: ledger.counts() })).toBe(true);
+});
+
 const time = "2027-01-01T00:00:00Z";
 const tick = Date.parse(time);
 const run = { id: "a", state: "SUCCESS", group: null, scheduledAt: time };
@@ -101,7 +127,7 @@ test.for([
   { name: "a task past its retention", starts: 1, unexpired: 1, isLost: false, fails: true },
   { name: "a lost task", starts: 1, unexpired: 0, isLost: true, fails: true },
 ])("with $name, the soak fails: $fails", async ({ starts, unexpired, isLost, fails }) => {
-  const ledger = createLedger(noTicks, () => new Map([["g 1", starts]]));
+  const ledger = createLedger(noTicks, () => new Map([["g 1", starts]]), writer);
   const nodes = [nodeWith(isLost ? [] : [{ id: "g", state: "SUCCESS" }], [], unexpired)];
   await ledger.tasks.submit(nodes);
   await ledger.audit(nodes, Date.now() + openMsMax);
@@ -116,7 +142,7 @@ test.for([
     const heapMb = 50 + Math.min(index + 1, growsForMinutes) / 10;
     return { hours: (index + 1) / 60, heapMb, codeMb: 0, rssMb: 0, files: 0 };
   });
-  const counts = createLedger(noTicks, startsOf()).counts();
+  const counts = createLedger(noTicks, startsOf(), writer).counts();
   expect(isBroken({ samples: new Map([["n1", vitals]]), counts })).toBe(fails);
 });
 
@@ -129,6 +155,6 @@ test.for([
     const hours = (index + 1) / 60;
     return { hours, heapMb: 50 + (data + code) * hours, codeMb: code * hours, rssMb: 0, files: 0 };
   });
-  const counts = createLedger(noTicks, startsOf()).counts();
+  const counts = createLedger(noTicks, startsOf(), writer).counts();
   expect(isBroken({ samples: new Map([["n1", vitals]]), counts })).toBe(fails);
 });
