@@ -7,7 +7,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { lastAnswered } from "../groups/approvals.ts";
 import { shortId } from "../present/short-id.ts";
-import { resolveRun, runArgument } from "../schedule/find.ts";
+import { resolveRun } from "../schedule/find.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Approve extends Command {
@@ -16,7 +16,11 @@ export class Approve extends Command {
     "A workflow's step with `approve` waits for a person. `blanket show` has its question, and afterwards the token that answered it. A restricted token cannot answer.";
   static override examples = ["blanket approve 0e4f", "blanket approve release deploy"];
   static override args = {
-    id: runArgument,
+    id: wordArgument({
+      required: true,
+      description:
+        "Task id, or a unique prefix, name or key. Of several tasks with one name, it takes the only unfinished one. A schedule's name means its newest run, and `last` is your newest task.",
+    }),
     step: wordArgument({
       description:
         "The step, or its path in a nested workflow, such as site/2/deploy. Optional if only one step waits.",

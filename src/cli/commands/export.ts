@@ -39,8 +39,8 @@ const exportFlags = {
 export class Export extends Command {
   static override summary = "Export tasks and their files.";
   static override description = [
-    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Cluster types and schedules go to definitions.json; secrets are never exported. Unfinished tasks are counted on stderr, and exported only with --all. Exits with code 1 if some files cannot be downloaded, a task could not be imported, or the node has damaged records. See docs/backup.md#export-and-import.",
-    "An export contains unmasked environment variables, which may include secrets. You must run it on the node's machine or use an access token with the admin scope.",
+    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Cluster types and schedules go to definitions.json; secrets are never exported. Unfinished tasks are counted on stderr, and exported only with --all. Exits with code 1 if some files cannot be downloaded, a log was cut, an import would refuse one of the tasks, or the node has damaged records. See docs/backup.md#export-and-import.",
+    "An export contains unmasked environment variables, which may include secrets. It needs the admin scope.",
   ].join("\n\n");
   static override examples = [
     "blanket export backup",

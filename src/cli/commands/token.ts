@@ -83,7 +83,7 @@ type Flags = GivenFlags<typeof tokenFlags>;
 export class Token extends Command {
   static override summary = "Print or rotate the join token, or manage access tokens.";
   static override description = [
-    "Without arguments, prints a join token for `blanket node --join`. It contains the cluster secret and this node's addresses, and it works until the secret is rotated. Anyone who has it can run commands on every node, so you can get it only on the node's machine or with an admin access token.",
+    "Without arguments, prints a join token for `blanket node --join`. It contains the cluster secret and this node's addresses, and it works until the secret is rotated. Anyone who has it can run commands on every node, so only an admin can get it, such as the node's user on its machine.",
     "`rotate` gives all live members a new cluster secret while they keep working, and prints a new join token. Older join tokens stop working. It names the members that were away; restart those with --join and the new token. If it is interrupted, run it again. See docs/security.md#rotate-the-cluster-secret.",
     "`create`, `ls` and `rm` manage access tokens. Clients on other machines pass an access token with --token or $BLANKET_TOKEN. See docs/security.md#access-tokens.",
     "An access token is valid on every node, and you can revoke it on any node. `rm` also revokes the tokens that came from its sign-in links. It lists the nodes that it could not reach; they accept the token until they reconnect. It also names the schedules and unfinished tasks that these tokens made or changed. They go on unless you pass --stop.",

@@ -72,7 +72,7 @@ export const connectionFlags = {
   token: {
     kind: "text",
     value: "TOKEN",
-    summary: "Access token, needed for a node on another machine.",
+    summary: "Access token, needed for another machine's or user's node.",
     environment: "BLANKET_TOKEN",
   },
   ca: {

@@ -81,7 +81,7 @@ export const groupFlags = {
     kind: "text",
     value: "N|auto",
     summary:
-      "Run N items in each member, one after another, which is faster for short commands. auto aims at a second for each.",
+      "Run N items in each member, one after another, which is faster for short commands. auto aims at three seconds for each member, or five with an uploaded directory.",
   },
   batch: {
     kind: "text",

@@ -52,7 +52,7 @@ export const policyFlags = {
     kind: "text",
     value: "N",
     summary: "How many ended runs to keep, failed or not.",
-    fallback: "100, plus 1,000 failed runs",
+    fallback: "100, plus 1,000 failed runs, for 7 days; the last 10 stay longer",
   },
   paused: { kind: "switch", summary: "Run nothing until `blanket schedule resume`." },
 } as const satisfies FlagTable;

@@ -148,7 +148,7 @@ export const configFileSchema = Type.Object(
     ),
     hide_gpus: truth({
       description: "A task that declares no GPU sees none, even if it sets `CUDA_VISIBLE_DEVICES`.",
-      unset: "`false`",
+      unset: "`false`; always on with `accounts`",
     }),
     gpus_per_owner: whole(
       {
