@@ -11,13 +11,10 @@ import type { ArrayRequest, Axis } from "../../core/spec/array.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
 import { itemsPath } from "../../core/spec/group-files.ts";
 import type { TaskSpec } from "../../core/spec/spec.ts";
-import type { Submission } from "../../core/spec/submission.ts";
-import { revealsSecret } from "../../core/task-type/hidden-values.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
 import { fetchBlobs, type FetchBlobsDeps } from "../files/fetch-blobs.ts";
 import { expandLists } from "../files/file-lists.ts";
-import { readSource, type SourceDeps } from "../submission/array-source.ts";
 
 // The input that an array gives its members in addition to the task's own.
 
@@ -35,31 +32,6 @@ export async function arrayVariables(
   if (items?.kind === "matrix") return matrixVariables(items.axes);
   if (items?.kind !== "file" || formatOfPath(items.path) !== "table") return {};
   return tableVariables(await readUpload(ports, files, items.path), items.path);
-}
-
-/**
- * Items are stored and listed as plain text, and a view cannot mask a secret that is sealed.
- * @throws FIELD_INVALID
- */
-export async function assertItemsRevealNoSecret(
-  deps: SourceDeps,
-  { array, files, secrets }: ArrayTask & Pick<Submission, "secrets">,
-): Promise<void> {
-  if (array === undefined || array.items.kind === "uploads" || secrets === undefined) return;
-  const { typed } = await readSource(deps, array, files);
-  if (typed === undefined) return;
-  const tests = Object.entries(secrets).map(([name, value]) => ({
-    name,
-    reveals: revealsSecret(value),
-  }));
-  for (let position = 0; position < typed.count; position += 1) {
-    const { text, variables } = typed.at(position);
-    const texts = [text, ...Object.values(variables)];
-    const name = tests.find(({ reveals }) => texts.some(reveals))?.name;
-    if (name === undefined) continue;
-    const message = `item ${position + 1} has the value of the secret ${name}, which every listing would show; remove it from the items, and read $${name} in the command.`;
-    throw new BlanketError("FIELD_INVALID", message, { field: "array" });
-  }
 }
 
 /** The files that the array hands out. @throws FIELD_INVALID */

@@ -1,4 +1,5 @@
 import { commitsFeature } from "../../core/features.ts";
+import { assertItemsRevealNoSecret } from "../../core/group/item-secrets.ts";
 import type { QueuedSubmission } from "../../core/spec/submission.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -12,9 +13,9 @@ import { previewOf } from "../groups/preview.ts";
 import { someMemberLacks } from "../membership/feature-gate.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { UploadPruner } from "../retention/unused-uploads.ts";
-import type { SourceDeps } from "../submission/array-source.ts";
+import { readSource, type SourceDeps } from "../submission/array-source.ts";
 import type { Submitter } from "../submission/submit.ts";
-import { arrayVariables, assertItemsRevealNoSecret } from "./array-input.ts";
+import { arrayVariables } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
 import {
   type SealDeps,
@@ -43,7 +44,9 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
   const copyAhead = createCopyAhead(deps);
   async function assertAcceptable(submission: QueuedSubmission): Promise<void> {
     assertReady(deps);
-    await assertItemsRevealNoSecret(deps, submission);
+    const { array, files, secrets } = submission;
+    if (array && array.items.kind !== "uploads" && secrets)
+      assertItemsRevealNoSecret((await readSource(deps, array, files)).typed, secrets);
     // A strict type is enforced with the type's other rules.
     if (options.strictEnvironment === true) {
       const environment = {

@@ -29,6 +29,7 @@ import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edi
 import { followingType } from "../../core/task/from-type.ts";
 import { changesKind } from "../../core/task/refile.ts";
 import { stays } from "../../core/task/stay.ts";
+import type { UnsealDeps } from "../execution/caller-environment.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import { checkedSpec, type CheckedSpecDeps } from "../submission/checked-spec.ts";
@@ -39,7 +40,7 @@ import type { InputsDeps } from "./inputs.ts";
 import { readItems } from "./read-items.ts";
 import { withNewItems, withoutList } from "./retry/new-items.ts";
 
-export interface ReplanDeps extends CheckedSpecDeps, InputsDeps {
+export interface ReplanDeps extends CheckedSpecDeps, InputsDeps, UnsealDeps {
   readonly named: NamedIndex;
   readonly editor: Editor;
 }
@@ -56,7 +57,7 @@ export async function revisedSpec(
   items?: NewItems,
 ): Promise<TaskSpec> {
   const edited = await editedSpec(deps, record, spec, withoutList(edit, items));
-  return withNewItems(deps, spec, edited, { edit, items });
+  return withNewItems(deps, record, spec, edited, { edit, items });
 }
 
 async function editedSpec(

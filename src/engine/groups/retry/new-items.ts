@@ -4,15 +4,19 @@ import { sameData } from "../../../core/compare.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { itemContentsFeature } from "../../../core/features.ts";
 import { assertBatchesHideNothing } from "../../../core/group/batch/refusals.ts";
+import { assertItemsRevealNoSecret } from "../../../core/group/item-secrets.ts";
 import { hasIndex } from "../../../core/group/names-index.ts";
 import type { NewItems } from "../../../core/group/view.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
 import type { ArraySpec } from "../../../core/spec/array.ts";
 import { dataContents } from "../../../core/spec/data-use.ts";
 import { parseFileList } from "../../../core/spec/file-reference.ts";
 import { itemsPath } from "../../../core/spec/group-files.ts";
 import { isGang } from "../../../core/spec/kinds.ts";
 import { requiring, type TaskSpec } from "../../../core/spec/spec.ts";
+import type { Environment } from "../../../core/task-type/environment.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
+import { unseal, type UnsealDeps } from "../../execution/caller-environment.ts";
 import { entryOfTask } from "../../files/submitted-files.ts";
 import { assertClusterSupports } from "../../membership/feature-gate.ts";
 import {
@@ -25,7 +29,7 @@ import {
 import type { InputsDeps } from "../inputs.ts";
 import { type PlansDeps, readOwnFile } from "../plans.ts";
 
-type Deps = InputsDeps & PlansDeps & SourceDeps;
+type Deps = InputsDeps & PlansDeps & SourceDeps & UnsealDeps;
 
 /** The list of items is among the uploads of the edit, but no member gets it. */
 export function withoutList(edit: TaskEdit, items: NewItems | undefined): TaskEdit {
@@ -41,6 +45,7 @@ export function withoutList(edit: TaskEdit, items: NewItems | undefined): TaskEd
  */
 export async function withNewItems(
   deps: Deps,
+  record: TaskRecord,
   before: TaskSpec,
   spec: TaskSpec,
   { edit, items }: { readonly edit: TaskEdit; readonly items: NewItems | undefined },
@@ -48,12 +53,21 @@ export async function withNewItems(
   const { array } = spec;
   if (items !== undefined) {
     const source = await readSource(deps, { items }, edit.files ?? []);
+    if (source.typed) assertItemsRevealNoSecret(source.typed, await secretsOf(deps, record, spec));
     return withSource(deps, spec, replaceable(spec, source), source);
   }
   await assertNoItemReplaced(deps, before, edit);
   const isSame = sameData(dataContents(before.data), dataContents(spec.data));
   if (array?.items.kind !== "data" || (isSame && before.cwd === spec.cwd)) return spec;
   return withSource(deps, spec, array, { stored: array.items, total: array.total });
+}
+
+async function secretsOf(deps: Deps, record: TaskRecord, spec: TaskSpec): Promise<Environment> {
+  const secrets = {};
+  // A dry run has not stored its new secrets, so their uploads are empty.
+  for (const file of spec.files.filter(({ secret, sizeBytes }) => secret && sizeBytes > 0))
+    Object.assign(secrets, await unseal(deps, record, file));
+  return secrets;
 }
 
 /** A member gets its own item last, so it would run with the old file. */

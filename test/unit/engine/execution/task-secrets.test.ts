@@ -265,3 +265,20 @@ it.each([undefined, 2])("refuses items that would show a secret, with batch %s",
   await submit(list, "1");
   await submit(list, "hunter");
 });
+
+it("refuses a retry's new items that would show a stored secret, or a new one", async () => {
+  const { job, ended, upload, as } = await start();
+  const items = { kind: "file", path: "list" } as const;
+  const given = { ...secret, owner: "ada", files: [await upload("list", "a\n")], array: { items } };
+  const { id } = await ended(await job("many", given));
+  async function retry(owner: string, text: string, secrets?: object) {
+    const edit = { files: [await upload("list", text)], ...(secrets && { secrets }) };
+    return as(owner, (control) => control.retry(id, owner, false, undefined, { items, edit }));
+  }
+  const refusal = { code: "FIELD_INVALID", details: { field: "array" } };
+  await expect(retry("ada", `a\n${value}\n`)).rejects.toMatchObject(refusal);
+  await expect(retry("ada", "a\nhunter2\n", { OTHER: "hunter2" })).rejects.toMatchObject(refusal);
+  // The answer must not tell a colleague whether a guess is right.
+  await expect(retry("bob", `a\n${value}\n`)).rejects.toMatchObject(denied);
+  await expect(retry("ada", "a\nb\n")).resolves.toMatchObject({ id });
+});
