@@ -35,6 +35,8 @@ export interface DriverInput {
   readonly cwd?: string;
   /** The numbers of the task's ports. */
   readonly ports?: readonly number[];
+  /** It is a member of a gang, so other machines connect to those ports. */
+  readonly isRank?: true;
   /** The type names bash as its executor. Otherwise bash is only the default. */
   readonly requiresBash?: true;
   /** The command is an allocation's temporary node. */

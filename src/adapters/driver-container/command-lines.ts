@@ -160,7 +160,9 @@ function publishFlags({ input }: DriverRequest, { network }: ContainerOptions): 
   const ports = network === "host" ? [] : (input?.ports ?? []);
   if (ports.length > 0 && network === "none")
     throw new Refusal('A container with network = "none" can have no ports.');
-  return ports.map((port) => `--publish=${port}:${port}`);
+  // The server has to listen on 0.0.0.0, and Docker's rules bypass the machine's firewall.
+  const address = input?.isRank ? "" : "127.0.0.1:";
+  return ports.map((port) => `--publish=${address}${port}:${port}`);
 }
 
 /** The limits that go to the runtime. Apptainer's processes are the keeper's, so it gets none. */

@@ -23,7 +23,7 @@ import { batchVariables, itemsArrayCode } from "../../core/spec/batch.ts";
 import { checkpointFiles } from "../../core/spec/checkpoint.ts";
 import { dataVariable } from "../../core/spec/data-use.ts";
 import type { FileReference } from "../../core/spec/file-reference.ts";
-import { isPack } from "../../core/spec/kinds.ts";
+import { isGangMember, isPack } from "../../core/spec/kinds.ts";
 import { isSensor, type TaskSpec } from "../../core/spec/spec.ts";
 import {
   isSubmittedType,
@@ -329,6 +329,7 @@ function driverInput(type: TaskType, run: PlannedRun, inherited: readonly string
     inherited,
     ...(cwd !== undefined && { cwd }),
     ...(run.reserved?.ports && { ports: Object.values(run.reserved.ports) }),
+    ...(isGangMember(spec) && { isRank: true }),
     ...(type.requiresBash && { requiresBash: true }),
     ...(isAllocationJob(spec) && { startsNode: true }),
   };

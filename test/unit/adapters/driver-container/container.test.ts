@@ -50,6 +50,14 @@ describe("the client's command", () => {
     expect(apptainerRequest(request, container("apptainer")).argv).toContain("--nv");
   });
 
+  it("publishes a port only to the node itself, unless other ranks need it", () => {
+    const input = { type: "t", options: {}, resources: {}, inherited: [], ports: [8888] };
+    const flags = (more) =>
+      engineRequest({ ...request, input: { ...input, ...more } }, container("docker")).argv;
+    expect(flags({})).toContain("--publish=127.0.0.1:8888:8888");
+    expect(flags({ isRank: true })).toContain("--publish=8888:8888");
+  });
+
   it("passes the whole GPU for a share of it", () => {
     const resources = readResources({ gpus: 0.25 }, "task", expect.unreachable);
     const input = { type: "t", options: {}, resources, inherited: [] };
