@@ -5,6 +5,9 @@ import { addressPasswords, derivedCharactersMin, isSecretName, masked } from "./
 
 /** A shorter value, such as `4096` or `validation_loss`, occurs in ordinary output. */
 const charactersMin = 16;
+/** People choose passwords, so those are shorter than keys. */
+const passwordCharactersMin = 8;
+const passwordName = /(?:passw(?:or)?d|passphrase|_pass|_pwd)$/i;
 
 /** Every attempt has it, and masking is slower than copying. It is masked when a log is read. */
 const ofEveryAttempt = "BLANKET_TASK_TOKEN";
@@ -18,16 +21,21 @@ export function hiddenValues(...environments: readonly Environment[]): readonly 
   const found: string[] = [];
   for (const environment of environments) {
     for (const [name, value] of Object.entries(environment)) {
-      if (value.length < charactersMin || name === ofEveryAttempt) continue;
+      if (value.length < passwordCharactersMin || name === ofEveryAttempt) continue;
       for (const candidate of candidates(name, value)) found.push(candidate);
     }
   }
-  return [...new Set(found)].filter(isUnlikely);
+  return [...new Set(found)];
 }
 
 function candidates(name: string, value: string): readonly string[] {
-  const passwords = addressPasswords(value).flatMap((each) => [each, percentDecoded(each)]);
-  if (isSecretName(name)) return [...passwords, ...partsOf(value)];
+  const passwords = addressPasswords(value)
+    .flatMap((each) => [each, percentDecoded(each)])
+    .filter(isUnlikelyPassword);
+  if (isSecretName(name)) {
+    const isHidden = passwordName.test(name) ? isUnlikelyPassword : isUnlikely;
+    return [...passwords, ...partsOf(value).filter(isHidden)];
+  }
   if (name !== "BLANKET_ITEM") return passwords;
   // A step of a strict type gets the item of its run, `NAME=value …`, without the variables.
   const pairs = [...value.matchAll(/(?<=^| )(\w+)=(\S+)/g)];
@@ -49,6 +57,13 @@ function isUnlikely(value: string): boolean {
   if (value.length < charactersMin) return false;
   const hasMixedCase = /[a-z]/.test(value) && /[A-Z]/.test(value);
   return (hasMixedCase || /\d/.test(value)) && !isPath(value);
+}
+
+/** A word or a number alone, such as `postgres`, occurs in ordinary output. */
+function isUnlikelyPassword(value: string): boolean {
+  if (isUnlikely(value)) return true;
+  const isMixed = /[a-z]/i.test(value) && /[^a-z]/i.test(value);
+  return value.length >= passwordCharactersMin && isMixed && !isPath(value);
 }
 
 /** A part of a file's name, such as `train`, `Llama`, `oauth2`, `20240101` or `8B`. */

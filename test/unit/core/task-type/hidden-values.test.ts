@@ -16,6 +16,9 @@ test.each([
   ["AWS_SECRET_ACCESS_KEY", "/JalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"],
   ["REFRESH_TOKEN", "1//0gAb3dEf-hIjK_lMn0pQr"],
   ["HOOK_SECRET", "https://chat.example.com/services/T024/x7Gq9LmZ2pRw"],
+  ["DB_PASSWORD", "Tr0ub4dor3"],
+  ["PGPASSWORD", "open-sesame"],
+  ["MYSQL_PWD", "hunter2hunter"],
   ["BLANKET_TOKEN", key],
   ["BLANKET_SUBMITTER_TOKEN", key],
 ])("%s=%s is masked", (name, value) => {
@@ -35,6 +38,11 @@ test.each([
   ["TOKEN_MODEL", "meta-llama/Llama-3.1-8B-Instruct"],
   ["TOKEN_URL", "https://login.example.com/oauth2/token"],
   ["PWD", "/home/ada/Run2024/x7Gq9LmZ2pRw"],
+  ["DB_PASSWORD", "Postgres"],
+  ["PASSWORD_ROUNDS", "10000000"],
+  ["PASSWORD_FILE", "/run/db1"],
+  ["PASSWORD_HASH", "argon2id"],
+  ["SORT_KEY", "top5_error"],
   ["COMMIT", "0123456789abcdef0123"],
   ["DATABASE_URL", "postgres://postgres:postgres@db/shop"],
   ["BLANKET_TASK_TOKEN", key],
@@ -45,6 +53,7 @@ test.each([
 test.each([
   ["DATABASE_URL", `postgres://ada:${key}@db/shop`, [key]],
   ["DATABASE_URL", `db://ada:${key}%2F@db`, [`${key}%2F`, `${key}/`]],
+  ["DATABASE_URL", "db://ada:Tr0ub4dor3@db", ["Tr0ub4dor3"]],
   ["AUTHORIZATION", `Bearer ${key}`, [`Bearer ${key}`, key]],
   ["TLS_KEY", `-----BEGIN PRIVATE KEY-----\n${key}\n`, [key]],
   ["BLANKET_ITEM", `RATE=0.1 TOKEN=${key} SEED=1`, [key]],
@@ -67,7 +76,7 @@ test("no result is short, or has a line break", async () => {
   const text = string({ unit: oneof(constantFrom("\n", " ", "://", ":", "@", "%2", key)) });
   await assert(
     property(dictionary(constantFrom("KEY", "URL", "BLANKET_ITEM"), text), (environment) => {
-      expect(hiddenValues(environment).filter((value) => !/^[^\n]{16,}$/.test(value))).toEqual([]);
+      expect(hiddenValues(environment).filter((value) => !/^[^\n]{8,}$/.test(value))).toEqual([]);
     }),
   );
 });
