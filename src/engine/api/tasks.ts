@@ -37,6 +37,7 @@ import {
 import { assertKeepsItem } from "../groups/member-edit.ts";
 import { memberViews } from "../groups/member-views.ts";
 import { revisedSpec } from "../groups/replan.ts";
+import { assertMembersCleanedUp, type CleanupsDeps } from "../groups/retry/cleanups.ts";
 import { withKeptWork } from "../groups/retry/continuation.ts";
 import { withPathsChecked } from "../groups/retry/from-paths.ts";
 import { showOne, showRenumbered } from "../groups/retry/renumbering.ts";
@@ -73,6 +74,7 @@ import { sealSecrets, type SealSecretsDeps } from "./seal-environment.ts";
 
 interface TaskApiDeps
   extends
+    CleanupsDeps,
     RemoveOnFullDiskDeps,
     RetryGroupDeps,
     ManualRunDeps,
@@ -298,6 +300,8 @@ async function retry(
   if (isFinished) assertRevisionOf(found, revisions);
   else if (isForced !== true)
     throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
+  if (isFinished && isGroup(spec) && !options.isDryRun)
+    await assertMembersCleanedUp(deps, found.id);
   const edit = await sealSecrets(deps, spec.type, given, options.isDryRun);
   if (isResumable(found) && !isCopy) {
     const asked = { ...options, edit, by: submittedBy };
