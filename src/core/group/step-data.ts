@@ -1,7 +1,7 @@
 // Finds the steps that use variables, results or files which will not reach them.
 
 import { mayRunAfterFailure } from "../spec/dependency.ts";
-import { placeholdersIn } from "../task-type/step-controls.ts";
+import { looksLikeGoField, placeholdersIn } from "../task-type/step-controls.ts";
 import type { Step, TaskType, TypeProblem } from "../task-type/task-type.ts";
 import { mayBeTable } from "./item-file.ts";
 import { variablePrefix } from "./plan.ts";
@@ -106,9 +106,8 @@ function subjectOf({ step, workflow }: Placed): string {
   return `the step ${tableOf(step)} of ${workflow.name}`;
 }
 
-/** As in docker's `{{.Names}}`. Variables are mostly in upper or in lower case. */
 export function isGoField(name: string, { variables }: TaskType): boolean {
-  return /^[A-Z]+[a-z]/.test(name) && variables.every((variable) => variable.name !== name);
+  return looksLikeGoField(name) && variables.every((variable) => variable.name !== name);
 }
 
 /** The steps that `creates` can skip although another step cannot run without their data. */

@@ -47,6 +47,11 @@ export function placeholdersIn(text: string): readonly string[] {
   return readActions(text).parts.flatMap(({ part }) => (part.kind === "variable" ? part.name : []));
 }
 
+/** As in docker's `{{.Names}}`. Variables are mostly in upper or in lower case. */
+export function looksLikeGoField(name: string): boolean {
+  return /^[A-Z]+[a-z]/.test(name);
+}
+
 /**
  * Replaces each `{{.NAME}}`, without quoting. Text that names an undefined variable is returned as
  * it is, because it may be a template for another program.

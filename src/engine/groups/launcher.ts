@@ -12,12 +12,16 @@ import {
 import { placeIn, stepVariables } from "../../core/group/member-records.ts";
 import type { StateOf } from "../../core/group/member-state.ts";
 import { failuresAgainstLimit, takePacks } from "../../core/group/pack-tally.ts";
-import { type Plan, variablePrefix } from "../../core/group/plan.ts";
+import type { Plan } from "../../core/group/plan.ts";
 import { hasPinnedPlan } from "../../core/older-data/unpinned-run.ts";
 import { type TaskRecord, votersOf } from "../../core/record/record.ts";
 import { reportsApprovals } from "../../core/spec/notify-rule.ts";
 import { type Launch, type Progress, stepCodes } from "../../core/spec/progress.ts";
-import { assertDefined, placeholdersIn } from "../../core/task-type/step-controls.ts";
+import {
+  assertDefined,
+  looksLikeGoField,
+  placeholdersIn,
+} from "../../core/task-type/step-controls.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { slotsFor } from "../execution/worker-groups.ts";
@@ -255,17 +259,16 @@ async function withFollowed(
   return inputs;
 }
 
-/** @throws VARIABLE_MISSING if one of the step's variables names a result that was not written */
-function assertWired({ of, ready, plan }: Due, inputs: Inputs, position: number): void {
+/** @throws VARIABLE_MISSING if one of the step's variables names another that is not set */
+function assertWired({ of, ready }: Due, inputs: Inputs, position: number): void {
   const { group, step } = of;
   if (step.templates === undefined) return;
   const { spec } = group.decided;
   const variables = stepVariables(spec, step, inputs.variables, placeIn(ready.items, position));
-  const prefixes = (step.reads ?? []).map((number) => variablePrefix(plan[number]?.name ?? ""));
   for (const [name, text] of Object.entries(step.templates)) {
-    const results = placeholdersIn(text).filter((one) => prefixes.some((p) => one.startsWith(p)));
+    const names = placeholdersIn(text).filter((one) => !looksLikeGoField(one));
     if (!Object.hasOwn(spec.environment, name))
-      assertDefined(name, results, { ...step.templates, ...variables });
+      assertDefined(name, names, { ...step.templates, ...variables });
   }
 }
 

@@ -120,6 +120,19 @@ ship = { type = "deploy", needs = ["test"], environment.default = [{ name = "VER
     ]);
   });
 
+  test("fail the step if an optional variable is not set", async () => {
+    const { workflow, apply, ended, runsOf, step } = await startGroupCluster(alone);
+    await apply("deploy", 'command = "deploy"');
+    const text = `environment.optional = [{ name = "TAG" }]\n${release("{{.TAG}}")}`;
+    const run = await ended(await workflow(text));
+    expect(await step(run, "ship")).toMatchObject({
+      state: "ERROR",
+      reason: expect.stringContaining("TAG"),
+    });
+    await ended(await workflow(text, { environment: { TAG: "" } }));
+    expect(runsOf("deploy").map(({ environment }) => environment["VERSION"])).toEqual([""]);
+  });
+
   test("include the item of an outer array under its own name", async () => {
     const { workflow, apply, ended, runs } = await startGroupCluster(alone);
     await apply("inner", '[steps]\ncall = { command = "call", each = ["chr1"] }');
