@@ -6,6 +6,8 @@ export interface ProcessStat {
   readonly parent: number;
   readonly group: number;
   readonly session: number;
+  /** The device number of its controlling terminal, or 0. */
+  readonly terminal: number;
   /** Of a zombie: 1, unless only its main thread has ended. */
   readonly threads: number;
   /**
@@ -26,6 +28,7 @@ const stateField = 0;
 const parentField = 1;
 const groupField = 2;
 const sessionField = 3;
+const terminalField = 4;
 const ownTimeField = 11;
 const reapedTimeField = 13;
 const threadsField = 17;
@@ -47,6 +50,7 @@ export function parseProcessStat(text: string): ProcessStat | undefined {
     parent: Number(fields[parentField]),
     group: Number(fields[groupField]),
     session: Number(fields[sessionField]),
+    terminal: Number(fields[terminalField]),
     threads: Number(fields[threadsField]),
     startTicks,
     cpuTicks: timeAt(ownTimeField) + timeAt(reapedTimeField),

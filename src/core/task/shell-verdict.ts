@@ -58,6 +58,11 @@ export function backgroundJobs(names: readonly string[]): Reason {
   return { cause: "background-jobs", text };
 }
 
+export function detachedJobs(names: readonly string[]): Reason {
+  const text = `its shell ended before the programs in a detached terminal (${programList(names)}); a task outlives your login, so run them without tmux or screen`;
+  return { cause: "background-jobs", text };
+}
+
 type End = Pick<Outcome, "kind" | "exitCode" | "signal" | "reason" | "cause">;
 
 /** Whether the shell came to its end by itself, so that its report counts. */

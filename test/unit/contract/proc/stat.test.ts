@@ -17,6 +17,7 @@ describe("a line of /proc/<pid>/stat", () => {
       parent: 1,
       group: 2797,
       session: 2798,
+      terminal: 0,
       threads: 1,
       startTicks: 190_431,
       cpuTicks: 286,
