@@ -153,3 +153,21 @@ test("killed jobs use no retry, and the files stay without the shell's report", 
   expect(task).toMatchObject({ cause: "background-jobs", exitCode: null, attempts: { length: 1 } });
   expect(readdirSync(directory).filter((name) => !name.startsWith("blanket."))).toEqual(["kept"]);
 });
+
+test("work in a detached terminal is a background job, and a daemon is none", async () => {
+  needs("tmux");
+  const tmux = await submit(`tmux -S ${await tempDirectory()}/s new -d 'tail -f /dev/null'`);
+  const daemon = await submit("setsid -f tail -f /dev/null");
+  const reason = expect.stringMatching(/tail.*tmux or screen/);
+  expect(await ended(tmux.id)).toMatchObject({ state: "ERROR", cause: "background-jobs", reason });
+  expect(await ended(daemon.id)).toMatchObject({ state: "SUCCESS" });
+});
+
+test("--get says that a task with a working directory has its results there", async () => {
+  const cwd = await tempDirectory();
+  const place = await tempDirectory();
+  const ran = await cli.blanket("run", "--name=there", "--cwd", cwd, "--get", place, "--", "true");
+  const got = await cli.blanket("get", "there", await tempDirectory());
+  for (const { code, err } of [ran, got])
+    expect({ code, err }).toEqual({ code: 0, err: expect.stringContaining(`ran in ${cwd}`) });
+});

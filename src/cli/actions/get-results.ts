@@ -19,7 +19,7 @@ import type { Unapplied } from "../results/repositories.ts";
 import { type Saved, saveResults } from "../results/save-results.ts";
 import { say } from "../terminal/terminal.ts";
 import { reportOmissions } from "./omissions.ts";
-import { savedSentence, untilStopped, saveShown } from "./save.ts";
+import { savedSentence, untilStopped, saveShown, sayWhereItWrote } from "./save.ts";
 import { sayNotSaved } from "./wait-for-task.ts";
 
 interface GetOptions {
@@ -74,6 +74,7 @@ export async function getResults(
   );
   const { downloaded, others, hadRecord } = saved;
   if (!quiet) say(savedSentence(id, directory, downloaded));
+  if (!quiet) sayWhereItWrote(task);
   for (const line of warningsOf(saved, shortId(id), directory)) say(harmless(shownName(line)));
   for (const line of quiet ? [] : remarksOf(saved)) say(harmless(shownName(line)));
   if (others > 0 && !hadRecord && origins.inPlace.size === 0 && !quiet && !changed)

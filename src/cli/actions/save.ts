@@ -41,7 +41,13 @@ export async function saveRecorded(
   const save = () => saveShown(client, task, directory, wanted);
   const { saved, listing } = await untilStopped(client, () => recorded(directory, task, save));
   for (const line of environmentNotices(listing)) say(harmless(line));
+  if (wanted.outputs !== true) sayWhereItWrote(task);
   return saved;
+}
+
+/** A download has the task's own directory, and nothing from its `cwd`. */
+export function sayWhereItWrote({ id, cwd }: TaskView): void {
+  if (cwd) say(harmless(`${shortId(id)} ran in ${cwd}; the files there are not downloaded`));
 }
 
 export function savedSentence(id: string, place: string, saved: Downloaded): string {

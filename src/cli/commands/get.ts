@@ -69,7 +69,7 @@ const getFlags = {
 export class Get extends Command {
   static override summary = "Download a task's files.";
   static override description =
-    "Downloads the task's directory, including its logs, from the node that has it. A sleeping machine with wake_on_lan is woken first. If the download fails, the partial files are removed. Anything that is left out is named on stderr, and the exit code is 1 if that includes a file that the node cannot read. A group gets a folder for each member: DIR/INDEX, DIR/STEP or DIR/STEP/INDEX. DIR/items.tsv lists the folder, state and item of each member of an array. DIR/blanket.items.csv adds the columns, and is safe for spreadsheets.";
+    "Downloads the task's directory, including its logs, from the node that has it. A sleeping machine with wake_on_lan is woken first. If the download fails, the partial files are removed. Anything that is left out is named on stderr, and the exit code is 1 if that includes an unreadable file, a link outside a virtual environment, or part of a log. A group gets a folder for each member: DIR/INDEX, DIR/STEP or DIR/STEP/INDEX. DIR/items.tsv lists the folder, state and item of each member of an array. DIR/blanket.items.csv adds the columns, and is safe for spreadsheets.";
   static override examples = [
     "blanket get 0e4f",
     "blanket get last results/frogs",

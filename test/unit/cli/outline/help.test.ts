@@ -51,10 +51,11 @@ test("a page shows what a command takes, what each flag does, and how to use it"
 Downloads the task's directory, including its logs, from the node that has it. A
 sleeping machine with wake_on_lan is woken first. If the download fails, the
 partial files are removed. Anything that is left out is named on stderr, and the
-exit code is 1 if that includes a file that the node cannot read. A group gets a
-folder for each member: DIR/INDEX, DIR/STEP or DIR/STEP/INDEX. DIR/items.tsv
-lists the folder, state and item of each member of an array.
-DIR/blanket.items.csv adds the columns, and is safe for spreadsheets.
+exit code is 1 if that includes an unreadable file, a link outside a virtual
+environment, or part of a log. A group gets a folder for each member: DIR/INDEX,
+DIR/STEP or DIR/STEP/INDEX. DIR/items.tsv lists the folder, state and item of
+each member of an array. DIR/blanket.items.csv adds the columns, and is safe for
+spreadsheets.
 
 USAGE
   blanket get ID [DIR]
