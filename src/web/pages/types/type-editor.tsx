@@ -189,9 +189,8 @@ function FileNotice({ origin }: { readonly origin: Origin }) {
   if (origin.file === undefined) return null;
   return (
     <p class="notice" data-tone="warning">
-      This type comes from the file <code>{origin.file}</code>, which the editor cannot change.
-      Applying stores a copy in the cluster, but a node keeps using its own file until you delete
-      it.
+      This type comes from the file <code>{origin.file}</code>, which the editor cannot change. To
+      store a changed version in the cluster, first delete that file, or give the type another name.
     </p>
   );
 }
