@@ -67,17 +67,20 @@ interface RetryOptions {
   readonly onOutage?: (error: unknown) => void;
 }
 
+/** The first use of `performance` loads eight of Node's modules, which takes 2 % of a command. */
+const nowMs = (): number => Number(process.hrtime.bigint()) / 1e6;
+
 /**
  * Returns an error handler that resolves when it is time to try again, and otherwise rethrows. A
  * `progress` above the last one, such as a count of bytes, renews the policy's allowance.
  */
 export function createRetry(policy: Policy, { signal, onOutage }: RetryOptions = {}) {
   const { isTransient, pausesMs, patienceMs = 0 } = policy;
-  let last = { progress: -1, at: performance.now(), errors: [] as unknown[] };
+  let last = { progress: -1, at: nowMs(), errors: [] as unknown[] };
   return async (error: unknown, progress = -1): Promise<undefined> => {
-    if (progress > last.progress) last = { progress, at: performance.now(), errors: [] };
+    if (progress > last.progress) last = { progress, at: nowMs(), errors: [] };
     const { at, errors } = last;
-    const isOver = patienceMs ? performance.now() - at > patienceMs : !pausesMs[errors.length];
+    const isOver = patienceMs ? nowMs() - at > patienceMs : !pausesMs[errors.length];
     if (isOver || !isTransient(error, errors)) throw error;
     if (errors.length === 0 && !signal?.aborted) onOutage?.(error);
     await sleep(pausesMs[errors.length] ?? pausesMs.at(-1), undefined, { signal });
@@ -116,8 +119,8 @@ export async function until<T>(
   check: () => Promise<T | false | undefined> | T | false | undefined,
   { timeoutMs = Infinity, signal, pauseMs = usualPauseMs }: UntilOptions = {},
 ): Promise<T | undefined> {
-  const since = performance.now();
-  const waited = () => performance.now() - since;
+  const since = nowMs();
+  const waited = () => nowMs() - since;
   for (;;) {
     const found = await check();
     if (found !== undefined && found !== false) return found;

@@ -185,7 +185,7 @@ async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promi
     async (progress) => {
       if (tell.json !== true) await print(`${firstLine(submitted, tell)}\n`);
       if (isFinal(task.state)) return task;
-      return waitForTask(client, task.id, undefined, { seenAt: Date.now(), progress });
+      return waitForTask(client, task.id, undefined, { seenAt: Date.now(), seen: task, progress });
     },
     tell.get,
   );

@@ -50,6 +50,8 @@ export interface WaitOptions {
 export interface Waiting extends WaitOptions {
   /** When the node last responded. */
   readonly seenAt?: number;
+  /** The task in that response. It saves the request before the first long poll. */
+  readonly seen?: TaskView;
   /** Minimum poll interval, to limit the request rate when waiting for many tasks. */
   readonly pauseMsMin?: number;
   /** False if only the end of this task matters. By default, true if there is an `until`. */
@@ -66,14 +68,14 @@ export async function pollTask(
   id: string,
   waiting: Waiting,
 ): Promise<TaskView> {
-  const { timeoutMs = Infinity, pauseMsMin = 0, signal } = waiting;
+  const { timeoutMs = Infinity, pauseMsMin = 0, signal, seen } = waiting;
   const { needsPolling = () => waiting.until !== undefined } = waiting;
   const { isTransient, patienceMs } = policies.request;
   const deadline = Date.now() + timeoutMs;
   let seenAt = waiting.seenAt ?? -Infinity;
   // A name may become ambiguous during the wait, so it is used only until the id is known.
   let known = id;
-  let isLongPoll = false;
+  let isLongPoll = seen !== undefined && !needsPolling(seen);
   let nextAt = 0;
   let intervalMs = firstPauseMs;
   function tolerate(error: BlanketError): undefined {
@@ -97,6 +99,7 @@ export async function pollTask(
     seenAt = Date.now();
     return isFinal(task.state) || (await waiting.until?.(task)) ? task : undefined;
   }
+  if (seen !== undefined && (await waiting.until?.(seen))) return seen;
   const pauseMs = () => Math.max(nextAt - Date.now(), 0);
   const task = await until(check, { timeoutMs, signal, pauseMs });
   if (task === undefined) throw waitTimeout(known);

@@ -47,8 +47,8 @@ test("until returns the first result, undefined on timeout, and rejects if abort
 });
 
 test("until checks once at its deadline, although its timers fire early", async () => {
-  const realNow = performance.now.bind(performance);
-  vi.spyOn(performance, "now").mockImplementation(() => realNow() / 2);
+  const realNow = process.hrtime.bigint;
+  vi.spyOn(process.hrtime, "bigint").mockImplementation(() => realNow() / 2n);
   const check = vi.fn(() => false);
   await until(check, { timeoutMs: 20, pauseMs: () => 1_000 });
   vi.restoreAllMocks();

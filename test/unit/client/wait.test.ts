@@ -33,6 +33,12 @@ test.for([
   expect(waits).toEqual([undefined, wait, wait]);
 });
 
+test("the wait for a task that was just submitted begins with a long poll", async () => {
+  const { client, waits } = await recording(1);
+  await waitForTask(client, task.id, undefined, { seenAt: Date.now(), seen: task });
+  expect(waits).toEqual(["15000ms"]);
+});
+
 test("a node that ignores the parameter is polled at intervals until the timeout", async () => {
   const { client, waits } = await recording(Infinity);
   await expect(client.wait("name", { timeoutMs: 200 })).rejects.toMatchObject({
