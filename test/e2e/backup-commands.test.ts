@@ -76,12 +76,25 @@ test("the passphrase is typed twice and unseen, and outlasts a rotated cluster s
 
 test("a backup that does not fit leaves the earlier one, and no other file", async () => {
   const place = await tempDirectory();
-  writeFileSync(join(place, "saved"), "earlier");
+  await type(old, place, "blanket backup saved");
+  const earlier = readFileSync(join(place, "saved"));
   const big = "blanket run --output o --wait -- 'head -c 300000 /dev/urandom > o'";
   const { code, err } = await type(old, place, `${big}; ulimit -f 100; blanket backup saved`);
   expect([code, err]).toEqual([1, expect.stringContaining("saved is unchanged")]);
   expect(readdirSync(place)).toEqual(["saved"]);
-  expect(readFileSync(join(place, "saved"), "utf8")).toBe("earlier");
+  expect(readFileSync(join(place, "saved"))).toEqual(earlier);
+});
+
+test("a backup replaces neither another cluster's backup nor any other file", async () => {
+  const [place, fresh] = [await tempDirectory(), await startFresh()];
+  await type(old, place, "blanket backup saved; echo 'print(1)' > keep.py; : > empty");
+  for (const name of ["saved", "keep.py"]) {
+    const before = readFileSync(join(place, name));
+    expect(await type(fresh, place, `blanket backup ${name}`)).toMatchObject({ code: 2 });
+    expect(readFileSync(join(place, name))).toEqual(before);
+  }
+  const again = await type(fresh, place, "blanket backup empty; blanket backup empty");
+  expect(again).toMatchObject({ code: 0 });
 });
 
 test("a backup to a symbolic link is written where the link points", async () => {

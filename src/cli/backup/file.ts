@@ -13,7 +13,7 @@ import { whyUnusable } from "../../archive/make-directory.ts";
 import { readLines } from "../../archive/read-lines.ts";
 import { syncPath } from "../../archive/sync-path.ts";
 import type { Ask } from "../../client/files/save-archive.ts";
-import type { LeftOut } from "../../core/backup/backup.ts";
+import type { BackupHeader, LeftOut } from "../../core/backup/backup.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import { createMeter } from "../actions/transfer-progress.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
@@ -53,6 +53,27 @@ function causeOf(error: unknown): string {
   if (code === "Z_BUF_ERROR") return "it is truncated";
   if (code.startsWith("Z_")) return `it is damaged, or another kind of file: ${message}`;
   return message;
+}
+
+/**
+ * A typo, such as `backup` for `restore`, must not destroy a file. `nodes` are those of the cluster.
+ * @throws COMMAND_INVALID
+ */
+export async function assertReplaceable(path: string, nodes: readonly string[]): Promise<void> {
+  const found = await stat(path).catch(() => undefined);
+  if (found?.isFile() !== true || found.size === 0) return;
+  const header = await readHeader(path).catch((error: unknown) => {
+    throw invalidFlag("FILE", path, `it cannot be read (${causeOf(error)}); choose another path`);
+  });
+  if (header?.nodes.some((id) => nodes.includes(id))) return;
+  const problem = header ? "it is the backup of another cluster" : "it exists and is no backup";
+  throw invalidFlag("FILE", path, `${problem}; move it away, or choose another path`);
+}
+
+async function readHeader(path: string): Promise<BackupHeader | undefined> {
+  if (!(await isBackup(createReadStream(path)))) return undefined;
+  for await (const line of linesOf(path)) return JSON.parse(line) as BackupHeader;
+  return undefined;
 }
 
 /**

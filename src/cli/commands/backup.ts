@@ -3,7 +3,7 @@ import { hasCode } from "../../client/failures.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { untilStopped } from "../actions/save.ts";
 import { asJson } from "../actions/submit.ts";
-import { saveBackup } from "../backup/file.ts";
+import { assertReplaceable, saveBackup } from "../backup/file.ts";
 import { readPassphrase } from "../backup/passphrase.ts";
 import { contentsText, reportLeftOut } from "../backup/report.ts";
 import { Command } from "../command.ts";
@@ -44,6 +44,8 @@ export class Backup extends Command {
     const { args, flags } = await this.parse(Backup);
     if (flags.results) refuseFlags(flags, ["no-results"], "cannot be combined with --results");
     const client = connect(flags);
+    const nodes = (await client.nodes()).map(({ id }) => id);
+    await assertReplaceable(args.file, nodes);
     const hasSecrets = !flags["no-secrets"] && (await client.secrets()).length > 0;
     const passphrase = hasSecrets ? await readPassphrase(true) : undefined;
     const task = process.env["BLANKET_TASK_ID"];
