@@ -7,7 +7,7 @@
  * @module-tag smoke
  */
 import { execFileSync } from "node:child_process";
-import { closeSync, existsSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
+import { closeSync, existsSync, openSync, rmSync, statfsSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -149,15 +149,20 @@ describe("a node whose disk is full", () => {
     expect(existsSync(join(node.dataDirectory, "results", small.id, "out"))).toBe(true);
   });
 
-  it("frees the space of a task that is removed through another node", async () => {
+  it("serves results and frees their space through another node", async () => {
     const { node, disk } = await startOnSmallDisk(24);
     onTestFinished(() => node.dispose());
     const other = await joinTestCluster(node, { name: "other", args: ["--slots", "0"] });
     onTestFinished(() => other.dispose());
-    const { id } = await other.submit(bashTask("head -c 9000000 /dev/zero > big"));
+    const { id } = await other.submit(bashTask("head -c 9000000 /dev/zero > big && echo made"));
     await other.reaches(id, "SUCCESS");
     fill(disk);
     await submitUntilRefused(node);
+    const cli = createCli(other.url);
+    const place = await tempDirectory();
+    expect(await cli.output("logs", id)).toBe("made\n");
+    await cli.output("get", id, place);
+    expect(statSync(join(place, "big")).size).toBe(9_000_000);
     expect((await other.request("DELETE", `/task/${id}`)).status).toBe(200);
     await eventually("the node is ready", async () => (await statusOf(node)).ready);
   });

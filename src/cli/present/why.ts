@@ -91,6 +91,7 @@ function adviceFor(id: string, tags: readonly string[]): string {
 function firstRemedy(task: TaskView, nodes: readonly NodeWhy[]): string {
   if (task.state !== "HELD") return "";
   const cause = causeOf(task);
+  if (cause === "store-failed") return "First free some space on that disk, or repair it.\n";
   if (cause !== "node-unreachable" && cause !== "no-quorum") return "";
   const needed = cause === "no-quorum" ? task.voters : [task.node];
   const asleep = nodes.find((each) => isAsleep(each) && needed.includes(each.node));

@@ -57,12 +57,15 @@ export function createRequestHandler(deps: TaskRequestsDeps): RequestHandler {
   return (from, request) => respond(deps, from, request);
 }
 
+/** They need no store, and people download results to make room on a full disk. */
+const readsResults = new Set<RpcRequest["kind"]>(["log", "results", "tail"]);
+
 async function respond(
   deps: TaskRequestsDeps,
   from: NodeId,
   request: RpcRequest,
 ): Promise<RpcResponse> {
-  if (!canSettle(deps.session)) return { kind: "busy" };
+  if (!canSettle(deps.session) && !readsResults.has(request.kind)) return { kind: "busy" };
   try {
     if (isHoursRequest(request)) return await handleHoursRequest(deps, request);
     return isNodeRequest(request)
