@@ -6,7 +6,6 @@ import { posix } from "node:path";
 
 import { readUploads } from "../../client/uploads/upload-word.ts";
 import type { TypeSource } from "../../config/task-type/type-source.ts";
-import { ownDirectory } from "../../core/job-script/find.ts";
 import { shellWord } from "../../core/shell-word.ts";
 import { isSubmittedType } from "../../core/spec/submitted-file.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -44,19 +43,12 @@ export function fileFlag(type: string): string {
   return `-f ${shellWord(path)}`;
 }
 
-type SentTask = Pick<TaskView, "type" | "files" | "defaultEnv">;
-
-/** Whether the task comes from `submit ./flow.toml` or `submit ./job.sh`. */
-export function isFromFile({ type, defaultEnv }: SentTask): boolean {
-  return isSubmittedType(type) || defaultEnv["DEFAULT_COMMAND"]?.includes(ownDirectory) === true;
-}
-
-/** The end of a `blanket retry` command that sends everything again, if the task has a file. */
-export function resendFlags(task: SentTask): string {
-  if (!isFromFile(task)) return "";
+/** The end of a `blanket retry` command that sends everything again. */
+export function resendFlags(task: Pick<TaskView, "type" | "files">): string {
   const words = new Set(ownUploads(task).flatMap((path) => wordsFor(path, task.type)));
   const flags = [...words].map((word) => `-f ${shellWord(word)}`);
   if (isSubmittedType(task.type)) flags.unshift(fileFlag(task.type));
+  if (flags.length === 0) return "";
   const { gitignore } = sentUploads;
   if (gitignore !== undefined) flags.push(gitignore ? "--gitignore" : "--no-gitignore");
   return harmless(` ${[...new Set(flags)].join(" ")}`);

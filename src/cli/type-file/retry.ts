@@ -15,7 +15,7 @@ import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
 import { hasTypeExtension } from "./names.ts";
 import type { Replacement } from "./replace.ts";
-import { isFromFile, ownUploads, resendFlags } from "./resend.ts";
+import { ownUploads, resendFlags } from "./resend.ts";
 
 /** Gives each retried task that came from a file the new version of that file. */
 export interface FileRetry {
@@ -65,7 +65,7 @@ export async function createFileRetry(
     sayIfUnchanged(tasks) {
       for (const task of tasks) {
         const { type } = task;
-        if (!isFromFile(task) || told.has(type)) continue;
+        if (told.has(type)) continue;
         told.add(type);
         const files = task.files.filter(({ path }) => asked.files?.[path] !== null);
         const source = resent.get(type);
