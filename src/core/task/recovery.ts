@@ -122,15 +122,19 @@ function stateFromRunner(facts: RunFacts | undefined, at: number): ProcessState 
  */
 function stateAfterReboot(facts: RunFacts | undefined, at: number): ProcessState {
   if (facts?.kind === "ended") return stateFromRunner(facts, at);
-  return { kind: "ended", outcome: lostOutcome(at) };
+  const reason = "its machine rebooted, and the exit status was not recorded";
+  return { kind: "ended", outcome: lostOutcome(at, reason) };
 }
 
 function runSeen({ pid, startedAt }: RunSeen): RunSeen {
   return { pid, startedAt };
 }
 
-function lostOutcome(at: number): Outcome {
-  return { kind: "lost", at, reason: "the process ended, but its exit status was not recorded" };
+function lostOutcome(
+  at: number,
+  reason = "the process ended, but its exit status was not recorded",
+): Outcome {
+  return { kind: "lost", at, reason };
 }
 
 function standingOf(value: Value, attempt: number, self: NodeId): Standing {

@@ -66,7 +66,7 @@ describe("a daemon that comes back", () => {
     runner.reboot();
     const last = await next.restart();
     expect((await last.reaches(unsafe.id, "LOST")).reason).toContain(
-      "exit status was not recorded",
+      "rebooted, and the exit status was not recorded",
     );
     expect(runner.launched.filter(({ id }) => id === unsafe.id)).toHaveLength(1);
   });
