@@ -69,7 +69,7 @@ async function setSecret(client: Client, words: readonly string[], isJson: boole
   if (secret.usedBy.length === 0) say(`To use it, add secrets = ["${name}"] to a task type.`);
 }
 
-const sealedTasks = "tasks of run --here --detach";
+const sealedTasks = "tasks of --secret and --here --detach";
 
 /** Such as `backup`, and `./dump.toml (1 task, schedule nightly)`. */
 function usersOf({ usedBy, files = [] }: SecretView): readonly string[] {
