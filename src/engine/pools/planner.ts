@@ -90,10 +90,8 @@ export async function planPool(
   const settled = settle(pool, stateOf, latest, (entry) => leftMs(entry) <= 0);
   const idle = longIdle(deps, holders, memory);
   const unclaimed = idle.filter(({ state }) => state === "unclaimed");
-  const unused = new Set([
-    ...inExcess(settled, holders),
-    ...unclaimed.filter((holder) => isWasted(deps, name, settled, holder)),
-  ]);
+  const wasted = unclaimed.filter((holder) => isWasted(deps, name, settled, holder));
+  const unused = new Set([...inExcess(settled, holders), ...withTheirGangs(wasted, holders)]);
   return {
     next: grant(settled, applicants(deps, name, settled, memory)),
     now,
@@ -140,6 +138,17 @@ function inExcess(pool: Pool, holders: readonly Holder[]): readonly Holder[] {
   return [...Map.groupBy(unclaimed, ({ permit: [, , , , lane] }) => lane)].flatMap(([lane, all]) =>
     all.toReversed().slice(0, excessOf(pool, lane)),
   );
+}
+
+/** A gang needs all its permits, so those that it got later would only hold up the pool. */
+function withTheirGangs(wasted: readonly Holder[], holders: readonly Holder[]): readonly Holder[] {
+  const gangIn = ({ record }: Holder) => record && gangOf(record.decided.spec);
+  const gangs = new Set(wasted.map(gangIn).filter((gang) => gang !== undefined));
+  const isPeer = (holder: Holder) => {
+    const gang = gangIn(holder);
+    return holder.state === "unclaimed" && gang !== undefined && gangs.has(gang);
+  };
+  return [...wasted, ...holders.filter(isPeer)];
 }
 
 /** Whether the holder cannot start, or keeps the permit from a task that has a free worker. */
