@@ -83,7 +83,7 @@ export class Export extends Command {
     if (incomplete === 0) return refuseDamage(await client.status());
     throw new BlanketError(
       "DOWNLOAD_FAILED",
-      `the export is missing the files of ${taskCount(incomplete)} (${reason}); fix the causes above and export again, or use \`blanket backup\`.`,
+      `the export is incomplete for ${taskCount(incomplete)} (${reason}), and has everything else; if you can fix the causes above, export again, or use \`blanket backup\`.`,
       { incomplete },
     );
   }
