@@ -45,6 +45,9 @@ export function lacksQuorum(cluster: Cluster, id: string): boolean {
 /** Whether damage keeps the cluster from ever deciding anything about the record again. */
 export function isBeyondRepair(cluster: Cluster, id: string): boolean {
   if (isUnreadable(cluster, id)) return true;
+  // A pending submission becomes a record only through the key space.
+  const isPending = cluster.machines.some(({ disk }) => disk().get("pending", id) !== undefined);
+  if (isPending && recordOf(cluster, id) === undefined) return isBeyondRepair(cluster, keySpace);
   const vote = voteKey(cluster, id);
   const hasDamagedVote = cluster.machines.some(({ disk }) => disk().isDamaged("register", vote));
   return hasDamagedVote && lacksQuorum(cluster, id);
