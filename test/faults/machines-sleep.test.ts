@@ -93,6 +93,8 @@ describe("a server with two desktops", () => {
     await ada.output("touch go");
     await run(`blanket wait ${id}`);
     expect(await json(`show ${id}`)).toMatchObject({ exitCode: 7 });
+    // Otherwise `doctor` reports this failure every night.
+    await output(`blanket rm ${id} -y`);
     expect(await output(`blanket add otter ${archive}`)).toMatch(/already in the cluster/);
     expect(await nodeOf("otter")).toMatchObject({ sleeps: true, slots: { total: 3 } });
     expect(await output("blanket run -t node:otter --follow -- uname -n")).toBe("otter");
