@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { sharedPolls } from "../../client/follow/shared-polls.ts";
 import { pauseMsEach, waitForAny } from "../../client/follow/wait-for-any.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
@@ -36,10 +37,11 @@ export async function waitForAll(
   const states: TaskState[] = [];
   const groups: TaskView[] = [];
   const isThere = wanted && (({ state }: TaskView) => state === wanted);
+  const polled = { ...client, task: sharedPolls(client, ids.length) };
   await forEachId(
     ids,
     async (id) => {
-      const task = await waitForTask(client, id, isThere, {
+      const task = await waitForTask(polled, id, isThere, {
         timeoutMs: deadline - Date.now(),
         pauseMsMin: atOnce * pauseMsEach,
         // The progress line can show only one task.

@@ -2,7 +2,8 @@ import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { hasCode } from "../failures.ts";
-import { pollTask, type WaitOptions, type WaitSource } from "./wait.ts";
+import { type ListSource, sharedPolls } from "./shared-polls.ts";
+import { pollTask, type WaitOptions } from "./wait.ts";
 
 /** Limits polling to 500 requests/s in total. A node allows 1,000 per client address. */
 export const pauseMsEach = 2;
@@ -19,19 +20,20 @@ interface AnyOptions extends Omit<WaitOptions, "until"> {
  * @throws WAIT_TIMEOUT after `timeoutMs`
  */
 export async function waitForAny(
-  source: Pick<WaitSource, "task">,
+  source: ListSource,
   ids: readonly [string, ...string[]],
   { isThere = () => false, ...options }: AnyOptions = {},
 ): Promise<TaskView> {
   // A name may become ambiguous during the wait, so it is used only until the id is known.
   let known: readonly string[] = ids;
+  const poll = sharedPolls(source, ids.length);
 
   async function foremost(): Promise<TaskView> {
     const tasks: TaskView[] = [];
-    for (let from = 0; from < known.length; from += atOnceMax) {
-      const some = known.slice(from, from + atOnceMax);
-      tasks.push(...(await Promise.all(some.map((id) => source.task(id)))));
-    }
+    // Only the first round needs a request for each task.
+    const atOnce = known === ids ? atOnceMax : known.length;
+    for (let from = 0; from < known.length; from += atOnce)
+      tasks.push(...(await Promise.all(known.slice(from, from + atOnce).map(poll))));
     known = tasks.map(({ id }) => id);
     const ended = tasks.filter(({ state }) => isFinal(state));
     const [first] = ended.toSorted((a, b) => endOf(a) - endOf(b));

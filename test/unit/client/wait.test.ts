@@ -5,6 +5,7 @@
 import { expect, test } from "vitest";
 
 import { waitForTask } from "../../../src/cli/actions/wait-for-task.ts";
+import { waitForAny } from "../../../src/client/follow/wait-for-any.ts";
 import { eventually } from "../../support/eventually.ts";
 import { serveWith } from "../../support/odd-server.ts";
 import { shownTask } from "../../support/shown.ts";
@@ -102,4 +103,21 @@ test("the CLI uses a long poll for a task if it shows nothing meanwhile", async 
   const { client, waits } = await recording(2);
   await waitForTask(client, "name", undefined);
   expect(waits).toEqual([undefined, "15000ms"]);
+});
+
+test("a wait for many tasks polls them together, and asks for the one that ends", async () => {
+  const ids = Array.from({ length: 150 }, (_, index) => `id-${index}`);
+  const asked: string[] = [];
+  const listed: number[] = [];
+  const viewOf = (id) => {
+    const hasEnded = id === "id-120" && listed.length > 2;
+    return { ...task, id, state: hasEnded ? "SUCCESS" : "RUNNING" };
+  };
+  const source = {
+    task: async (id) => (asked.push(id), viewOf(id)),
+    tasks: async (query) => (listed.push(query.ids.length), query.ids.map(viewOf)),
+  };
+  expect(await waitForAny(source, ids)).toMatchObject({ id: "id-120", state: "SUCCESS" });
+  expect(asked).toEqual([...ids, "id-120"]);
+  expect(listed).toEqual([100, 50, 100, 50]);
 });
