@@ -68,6 +68,8 @@ export interface World extends Cluster {
   isCalm: boolean;
   /** A contest has begun. Its time limits leave no room for anti-entropy to repair lost news. */
   isContested: boolean;
+  /** Its users ask only once, so newer versions must not make a node drop a question. */
+  hasLatecomer: boolean;
   /** All machines are suspended, and users and faults pause. */
   isNight: boolean;
 }
@@ -112,7 +114,7 @@ export function createWorld(
   // Drawn apart, so that all other seeds live as they did before.
   const voices =
     plan === undefined
-      ? createVoices(createChance(-seed), trace, () => world.isContested)
+      ? createVoices(createChance(-seed), trace, () => world.isContested || world.hasLatecomer)
       : plainVoices;
   const machines: Machine[] = [];
   const history: History = {
@@ -198,6 +200,7 @@ export function createWorld(
     addTemporary: (name, settings) => addTemporary(world, machines, name, settings),
     isCalm: false,
     isContested: false,
+    hasLatecomer: false,
     isNight: false,
   };
   return world;

@@ -26,6 +26,7 @@ export async function admitLatecomer(world: World, users: Users, isOver: () => b
   const { chance, history, machines } = world;
   if (machines.length > machinesMax || history.disksLost > 0 || world.isConverted) return;
   if (isOver() || !(await isSettled(world, users, isOver))) return;
+  world.hasLatecomer = true;
   const scene = sceneOf(world);
   const host = chance.pick(machines);
   const isHalfWritten = await writePath(scene, host);
