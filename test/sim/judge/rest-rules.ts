@@ -10,6 +10,7 @@ import { lacksCleanup } from "./cleanup-judge.ts";
 import {
   isBeyondRepair,
   isUnreadable,
+  lacksQuorum,
   recordOf,
   unreadableCleanups,
   unreadableMembers,
@@ -212,7 +213,10 @@ function isBehindStuckGang(view: TaskView, cluster: Cluster, open: readonly Task
   const stuck = members.flatMap(({ id, parent }) =>
     isBeyondRepair(cluster, id) || isStuckOnDamage(cluster, parent) ? parent : [],
   );
-  if (stuck.length > 0 && isInGang(view)) return true;
+  // Nor can they tell that a claim without a quorum has given its slot back.
+  const isUndecidable = ({ id, state, node }: TaskView): boolean =>
+    state === "HELD" && node !== null && lacksQuorum(cluster, id);
+  if (isInGang(view) && (stuck.length > 0 || open.some(isUndecidable))) return true;
   const reserved = members.filter(
     ({ state, parent }) => state === "CLAIMED" && stuck.includes(parent),
   );
