@@ -21,6 +21,8 @@ export function fileWarnings(
   { ports, members }: TypeUsesDeps,
   loaded: LoadedType,
 ): readonly string[] {
+  // Only a workflow gets such warnings, and listing the types reads their directories.
+  if (loaded.type?.steps === undefined) return [];
   const here = [loaded, ...ports.types.all()].map(({ name, document }) => ({ ...document, name }));
   const elsewhere = members.all().flatMap(({ member }) => Object.keys(member.types));
   return typeWarnings(loaded, [...here, ...elsewhere.map((name) => ({ name }))]);

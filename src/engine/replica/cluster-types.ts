@@ -26,8 +26,8 @@ export function withClusterTypes(files: Types, named: NamedIndex): Types {
     return own.digest !== "" || files.names().includes(name) ? own : undefined;
   }
 
-  function entryOf(name: string, stored: StoredType): TypeEntry {
-    const own = ownFileOf(name);
+  function entryOf(name: string, stored: StoredType, mayHaveFile = true): TypeEntry {
+    const own = mayHaveFile ? ownFileOf(name) : undefined;
     const cached = parsed.get(stored);
     if (cached !== undefined && cached.own === own) return cached.entry;
     const ownFile = own && { configFile: own.configFile, document: own.document };
@@ -43,8 +43,13 @@ export function withClusterTypes(files: Types, named: NamedIndex): Types {
       return stored === undefined ? files.lookup(name) : entryOf(name, stored);
     },
     all() {
-      const own = files.all().filter(({ name }) => named.get("type", name) === undefined);
-      const stored = named.all("type").map(({ name, value }) => entryOf(name, value));
+      const listed = files.all();
+      // Looking for a file that is absent costs a stat for each directory and extension.
+      const names = new Set(listed.map(({ name }) => name));
+      const own = listed.filter(({ name }) => named.get("type", name) === undefined);
+      const stored = named
+        .all("type")
+        .map(({ name, value }) => entryOf(name, value, names.has(name)));
       return [...own, ...stored].toSorted((a, b) => (a.name < b.name ? -1 : 1));
     },
     names: () =>
