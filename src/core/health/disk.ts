@@ -54,12 +54,13 @@ export function diskProblem(
   space = freeSpaceText(disk),
 ): DiskProblem | undefined {
   if (!isShortOfSpace && diskWarning === undefined && !isDiskLow(disk)) return undefined;
-  const ids = (diskWarning?.largest ?? []).map(({ id }) => id.slice(0, shortIdDigits));
+  const largest = worthRemoving(disk, diskWarning?.largest ?? []);
+  const ids = largest.map(({ id }) => id.slice(0, shortIdDigits));
   return {
     headline: isShortOfSpace
       ? `${name} is short of disk space, and starts no task`
       : `${name} is low on disk space`,
-    detail: `${space}${growthText(diskWarning)}; ${adviceText(diskWarning)}`,
+    detail: `${space}${growthText(diskWarning)}; ${adviceText(largest)}`,
     command: ids.length === 0 ? undefined : `blanket rm ${ids.join(" ")}`,
   };
 }
@@ -69,9 +70,15 @@ function growthText(warning: DiskWarning | undefined): string {
   return `, and the results of the last 7 days take ${bytesText(warning.recentBytes)}`;
 }
 
-function adviceText(warning: DiskWarning | undefined): string {
-  if (warning === undefined || warning.largest.length === 0) return "free up space on that disk";
-  return `its largest results are ${warning.largest.map(resultText).join(", ")}; download those that you need, and remove them`;
+/** If other files fill the disk, nobody should give up results that free next to nothing. */
+function worthRemoving(disk: Disk, largest: readonly LargeResult[]): readonly LargeResult[] {
+  const bytes = largest.reduce((sum, result) => sum + result.bytes, 0);
+  return bytes >= Math.min(disk.totalBytes / 1_000, limits.diskShortBytes / 10) ? largest : [];
+}
+
+function adviceText(largest: readonly LargeResult[]): string {
+  if (largest.length === 0) return "free up space on that disk";
+  return `its largest results are ${largest.map(resultText).join(", ")}; download those that you need, and remove them`;
 }
 
 function resultText({ id, name, bytes }: LargeResult): string {

@@ -4,6 +4,7 @@
  */
 import { expect, it } from "vitest";
 
+import { diskProblem } from "../../../../src/core/health/disk.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { ops, startNotifying } from "../../../support/notifying-cluster.ts";
 
@@ -103,4 +104,14 @@ it("warns once before the disk is short, and once when it is, through any node",
     expect([node.isShortOfSpace, node.diskWarning]).toEqual([undefined, undefined]);
     expect(node.slots.total).toBe(8);
   }
+});
+
+it.for([
+  { totalBytes: 4e8, bytes: 3e4, command: undefined },
+  { totalBytes: 4e8, bytes: 3e7, command: "blanket rm 0e4f61d2" },
+  { totalBytes: 4e13, bytes: 2e9, command: "blanket rm 0e4f61d2" },
+])("a full disk of $totalBytes bytes with a result of $bytes", ({ totalBytes, bytes, command }) => {
+  const diskWarning = { recentBytes: 0, largest: [{ id: "0e4f61d2", bytes }] };
+  const disk = { freeBytes: 0, totalBytes };
+  expect(diskProblem({ name: "otter", disk, diskWarning })).toMatchObject({ command });
 });
