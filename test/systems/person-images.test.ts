@@ -205,6 +205,7 @@ it("runs a person's own file, whose image a retry can add or remove", async () =
 
 it("passes doctor's trial, and has left nothing to root", async () => {
   await ada(`blanket doctor --driver apptainer --image ${sif}`);
-  const places = "/opt/root-cache /root/.apptainer /var/lib/data/containers";
+  // The node creates the last directory at its start, to make it private.
+  const places = "/opt/root-cache /root/.apptainer /var/lib/data/containers/*";
   expect(await root(`ls -d ${places}; grep ^run /opt/docker-calls; true`)).toBe("");
 });
