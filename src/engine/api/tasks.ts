@@ -300,8 +300,7 @@ async function retry(
   if (isFinished) assertRevisionOf(found, revisions);
   else if (isForced !== true)
     throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
-  if (isFinished && isGroup(spec) && !options.isDryRun)
-    await assertMembersCleanedUp(deps, found.id);
+  await assertMembersCleanedUp(deps, found, options);
   const edit = await sealSecrets(deps, spec.type, given, options.isDryRun);
   if (isResumable(found) && !isCopy) {
     const asked = { ...options, edit, by: submittedBy };

@@ -140,9 +140,10 @@ function inExcess(pool: Pool, holders: readonly Holder[]): readonly Holder[] {
   );
 }
 
+const gangIn = ({ record }: Holder) => record && gangOf(record.decided.spec);
+
 /** A gang needs all its permits, so those that it got later would only hold up the pool. */
 function withTheirGangs(wasted: readonly Holder[], holders: readonly Holder[]): readonly Holder[] {
-  const gangIn = ({ record }: Holder) => record && gangOf(record.decided.spec);
   const gangs = new Set(wasted.map(gangIn).filter((gang) => gang !== undefined));
   const isPeer = (holder: Holder) => {
     const gang = gangIn(holder);

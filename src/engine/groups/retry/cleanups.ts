@@ -1,5 +1,8 @@
 import { BlanketError } from "../../../core/errors.ts";
-import { shortIdDigits, type TaskId } from "../../../core/ids.ts";
+import type { RetryOptions } from "../../../core/group/view.ts";
+import { shortIdDigits } from "../../../core/ids.ts";
+import type { TaskRecord } from "../../../core/record/record.ts";
+import { isGroup } from "../../../core/spec/kinds.ts";
 import type { CleanupIndex } from "../../replica/cleanup-index.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { outermostGroup } from "../../replica/root-task.ts";
@@ -13,8 +16,13 @@ export interface CleanupsDeps {
  * A cleanup that restores a database would undo the work of a retry that overtakes it.
  * @throws TRANSITION_ILLEGAL
  */
-export async function assertMembersCleanedUp(deps: CleanupsDeps, id: TaskId): Promise<void> {
-  const { replica, cleanupIndex } = deps;
+export async function assertMembersCleanedUp(
+  { replica, cleanupIndex }: CleanupsDeps,
+  { id, decided }: TaskRecord,
+  { isDryRun }: RetryOptions,
+): Promise<void> {
+  // A single task waits for its cleanup, and `--force` waits for nothing.
+  if (isDryRun || !isGroup(decided.spec) || decided.value.phase !== "CLOSED") return;
   const cleaned = [...cleanupIndex.owed];
   for (const { working } of replica.liveTasks()) {
     const { cleanupOf } = working.decided.spec;
