@@ -37,7 +37,7 @@ import {
 import { assertKeepsItem } from "../groups/member-edit.ts";
 import { memberViews } from "../groups/member-views.ts";
 import { revisedSpec } from "../groups/replan.ts";
-import { assertMembersCleanedUp, type CleanupsDeps } from "../groups/retry/cleanups.ts";
+import { awaitMemberCleanups, type CleanupsDeps } from "../groups/retry/cleanups.ts";
 import { withKeptWork } from "../groups/retry/continuation.ts";
 import { withPathsChecked } from "../groups/retry/from-paths.ts";
 import { showOne, showRenumbered } from "../groups/retry/renumbering.ts";
@@ -300,7 +300,7 @@ async function retry(
   if (isFinished) assertRevisionOf(found, revisions);
   else if (isForced !== true)
     throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
-  await assertMembersCleanedUp(deps, found, options);
+  await awaitMemberCleanups(deps, found, options);
   const edit = await sealSecrets(deps, spec.type, given, options.isDryRun);
   if (isResumable(found) && !isCopy) {
     const asked = { ...options, edit, by: submittedBy };
