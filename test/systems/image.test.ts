@@ -12,6 +12,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../support/eventually.ts";
 import { checkout } from "../support/fault-tree.ts";
 import { findProgram } from "../support/find-program.ts";
+import { libraryPlace } from "../support/library-place.ts";
 import { skipUnless } from "../support/needs.ts";
 import { buildArchive } from "../support/release.ts";
 import { canRun, useSystem } from "../support/systems/box.ts";
@@ -32,9 +33,9 @@ describe("the image", { timeout: slowMs }, () => {
     const libraries = (await run("ldd", process.execPath, programs[0] ?? "")).match(
       /\/\S+(?= \()/g,
     );
-    for (const path of [...programs, ...(libraries ?? [])]) {
-      cpSync(realpathSync(path), join(imageDirectory, path));
-    }
+    for (const path of programs) cpSync(realpathSync(path), join(imageDirectory, path));
+    for (const path of libraries ?? [])
+      cpSync(realpathSync(path), join(imageDirectory, libraryPlace(path)));
     mkdirSync(join(imageDirectory, "etc"));
     await run("tar", "-C", imageDirectory, "-cf", `${imageDirectory}.tar`, ".");
     await podman("import", "--change=ENV=PATH=/usr/bin:/bin", `${imageDirectory}.tar`, "base");

@@ -3,6 +3,8 @@ import { cpSync, existsSync, globSync, mkdirSync, symlinkSync, writeFileSync } f
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
+import { libraryPlace } from "../library-place.ts";
+
 const systemd = "/lib/systemd/systemd";
 const qemu = "qemu-system-x86_64";
 
@@ -67,7 +69,8 @@ function fillRoot(root: string, { programs, copies, files }: Machine): void {
   const paths = programs.map((name) => shell('which "$1"', root, name).trim());
   const binaries = [...paths, ...[systemd, `${systemd}-executor`].filter(existsSync)];
   const needed = shell('ldd "$@"', root, process.execPath, ...binaries).match(/\/\S+(?= \(0x)/g);
-  for (const path of new Set([...binaries, ...(needed ?? [])])) copy(path);
+  for (const path of binaries) copy(path);
+  for (const path of new Set(needed)) copy(path, libraryPlace(path));
   for (const [to, from] of Object.entries(copies)) copy(from, to);
   const target = "[Unit]\nDefaultDependencies=no\n";
   const system = {
