@@ -112,7 +112,7 @@ for name; do
     unpack slapd libltdl7 libwrap0 sssd-common sssd-ldap sssd-krb5-common libnss-sss libc-ares2 \
       libbasicobjects0 libcollection4 libdhash1 libpath-utils1 libref-array1 libini-config5 \
       liblmdb0 libtalloc2 libtdb1 libtevent0 libldb2 libnl-3-200 libnl-route-3-200 libpopt0 \
-      libsss-idmap0 libsss-nss-idmap0 libsss-certmap0
+      libsss-idmap0 libsss-nss-idmap0 libsss-certmap0 libldap-2.5-0
     ;;
   jupyter) venv jupyterlab==4.7.1 jupyter-server==2.21.3 ipykernel==7.4.0 ;;
   mcp) venv mcp==2.4.1 ;;

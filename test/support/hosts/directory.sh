@@ -4,6 +4,10 @@
 set -eu
 cd /mnt/archives/sssd
 cp -an usr/. /usr/
+# slapd needs the libraries of its own version, and the machine may have older ones.
+for library in usr/lib/*/liblber-* usr/lib/*/libldap-*; do
+  cp -a --remove-destination "$library" "/$library"
+done
 cp -an lib/*-linux-gnu /usr/lib/
 ldconfig
 mkdir -p /var/lib/sss/db /var/lib/sss/mc /var/lib/sss/pipes/private /var/lib/sss/pubconf \
