@@ -143,7 +143,7 @@ function mayStay(
   const { id, state, notBefore, group, after } = view;
   if (state === "PAUSED" || isBeyondRepair(cluster, id)) return true;
   // A user may have wished for any time; the pause between two attempts ends soon.
-  if (state === "SCHEDULED") return notBefore !== null;
+  if (state === "SCHEDULED") return notBefore !== null || isPackOfUnreadable(cluster, id);
   const open = (lists.get(machine) ?? []).filter((task) => !isFinal(task.state));
   // Each open task is judged itself, so it excuses those that wait for it (I25).
   const isAwaited = (task: TaskView): boolean =>
@@ -155,6 +155,12 @@ function mayStay(
   if (state === "WAITING" && needsLostRecord(cluster, id)) return true;
   if (state === "WAITING" && awaitsStuckGroup(view, cluster, open)) return true;
   return cannotStart(view, machine, cluster, lists) || isBehindStuckGang(view, cluster, open);
+}
+
+/** A pack reads its items from its group. */
+function isPackOfUnreadable(cluster: Cluster, id: string): boolean {
+  const member = recordOf(cluster, id)?.decided.spec.member;
+  return member?.pack !== undefined && isUnreadable(cluster, member.group);
 }
 
 function awaitsStuckGroup(view: TaskView, cluster: Cluster, open: readonly TaskView[]): boolean {
