@@ -8,8 +8,8 @@ const fileBytes = 20_000;
 const stride = 10;
 
 /**
- * Returns a function that changes the directory for the next round. The file `round` has the round's
- * number, and `sums` the hashes of the others, so a task can check its copy without Blanket's help.
+ * Returns a function that changes the directory for the next round. The file `round` has its
+ * number, and `sums` the hashes of the others, so a task can check its copy by itself.
  */
 export function createDataSource(directory: string): (round: number) => void {
   const sums = new Map<string, string>();

@@ -56,7 +56,7 @@ function causeOf(error: unknown): string {
 }
 
 /**
- * A typo, such as `backup` for `restore`, must not destroy a file. `nodes` are those of the cluster.
+ * A typo, such as `backup` for `restore`, must not destroy a file. `nodes` are the cluster's.
  * @throws COMMAND_INVALID
  */
 export async function assertReplaceable(path: string, nodes: readonly string[]): Promise<void> {

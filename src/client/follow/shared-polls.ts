@@ -21,8 +21,8 @@ interface Batch {
 }
 
 /**
- * Like `source.task`, but the repeated polls of `count` tasks share requests. A task that has ended,
- * or that the list lacks, is asked for by itself, so errors and results are those of `source.task`.
+ * Like `source.task`, but the repeated polls of `count` tasks share requests. A task that has ended
+ * or is missing from the list is asked for by itself, so errors and results stay the same.
  */
 export function sharedPolls(source: ListSource, count: number): WaitSource["task"] {
   if (count < sharedMin) return (id) => source.task(id);
