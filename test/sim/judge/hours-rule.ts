@@ -9,7 +9,7 @@ import type { Machine } from "../host/machine.ts";
 interface Attempt {
   readonly entry: JournalStarting;
   /** In true time, with how far the machine's wall clock had jumped by then. */
-  start?: { readonly at: number; readonly jumpedMs: number };
+  start?: { readonly at: number; readonly jumpedMs: number; readonly steadyMs: number };
   ranMs?: number;
 }
 
@@ -35,7 +35,12 @@ export function createHoursRule({ timeline }: Cluster) {
     if (entry.external !== undefined || entry.driver !== undefined) return [0, Infinity];
     if (start === undefined) return [0, 0];
     // A node cannot remove a jump that it did not see between the reports of the start and the end.
-    const errorMs = toleranceMs + machine.clock.jumpedMs() - start.jumpedMs;
+    const jumpedMs = machine.clock.jumpedMs() - start.jumpedMs;
+    // It measures a jump with its steady clock, whose drift then counts too.
+    const driftMs = Math.abs(
+      machine.clock.monotonic() - start.steadyMs - timeline.now() + start.at,
+    );
+    const errorMs = toleranceMs + (jumpedMs > 0 ? jumpedMs + driftMs : 0);
     const { cpus } = entry.charge;
     if (ranMs === undefined) return [0, (timeline.now() - start.at + errorMs) * cpus];
     return [Math.max(0, ranMs - errorMs) * cpus, (ranMs + errorMs) * cpus];
@@ -57,7 +62,9 @@ export function createHoursRule({ timeline }: Cluster) {
   return {
     started(machine: Machine, request: RunRequest): void {
       const attempt = find(machine, request);
-      if (attempt) attempt.start = { at: timeline.now(), jumpedMs: machine.clock.jumpedMs() };
+      const { jumpedMs, monotonic } = machine.clock;
+      if (attempt)
+        attempt.start = { at: timeline.now(), jumpedMs: jumpedMs(), steadyMs: monotonic() };
     },
     ended(machine: Machine, request: RunRequest, end: RunEnd | undefined): void {
       const attempt = find(machine, request);
