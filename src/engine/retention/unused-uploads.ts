@@ -43,6 +43,8 @@ interface State {
   readonly confirmations: Map<string, number[]>;
   /** The blobs that the running pruning must keep. New references are added to them. */
   needed: Set<string> | undefined;
+  /** Since when a stored record has been damaged (monotonic). */
+  damagedSince?: number | undefined;
 }
 
 /** Tasks that are removed together cause one pruning. */
@@ -59,7 +61,7 @@ export function createUploadPruner(deps: UploadPrunerDeps): UploadPruner {
   const pruneWith: UploadPruner["pruneWith"] = (expendable) =>
     turns.run("prune", async () => {
       // Until all tasks are loaded, an upload that is in use could look unreferenced.
-      if (deps.session.phase !== "ready") return;
+      if (deps.session.phase !== "ready" || awaitsRepair(state)) return;
       const { bytes, keptForMs } = await pruneUploads(state, expendable);
       found = { bytes, keptUntil: clock.monotonic() + keptForMs };
     });
@@ -113,6 +115,14 @@ export function createUploadPruner(deps: UploadPrunerDeps): UploadPruner {
       cancel = undefined;
     },
   };
+}
+
+/** The uploads of a damaged record are unknown, so a peer gets an hour to replace it. */
+function awaitsRepair(state: State): boolean {
+  const { replica, ports } = state.deps;
+  const now = ports.clock.monotonic();
+  state.damagedSince = replica.damaged.size === 0 ? undefined : (state.damagedSince ?? now);
+  return state.damagedSince !== undefined && now - state.damagedSince < blobGraceMs;
 }
 
 async function pruneUploads(state: State, expendable: ReadonlySet<string>) {

@@ -82,3 +82,19 @@ it("keeps what it holds for a peer whose record has not arrived", async () => {
   await cluster.pass(61_000);
   expect(cluster.holders(blob)).toContain("otter");
 });
+
+it("keeps the uploads of a damaged record for an hour, in which a peer may repair it", async () => {
+  const cluster = await start();
+  const { rabbit, otter, badger } = cluster.machines;
+  const blob = await cluster.upload("12345");
+  const id = await cluster.run(blob);
+  await cluster.pass(5_000);
+  for (const machine of [rabbit, otter, badger]) machine.killDaemon();
+  rabbit.disk().damage("task", id);
+  cluster.fillDisks();
+  await cluster.start("rabbit");
+  await cluster.pass(30 * 60_000);
+  expect(rabbit.files().blobs()).toContain(blob.sha256);
+  await cluster.pass(35 * 60_000);
+  expect(rabbit.files().blobs()).not.toContain(blob.sha256);
+});
