@@ -9,16 +9,23 @@ import {
 } from "../../src/core/group/command/command-list.ts";
 import { shellLineWithItem } from "../../src/core/group/command/item-placeholder.ts";
 import { readStoredItems } from "../../src/core/group/item-file.ts";
+import { itemsWithUtf16Mark } from "../../src/core/older-data/unmarked-utf16.ts";
 
 function itemsIn(text: string): readonly string[] {
   const items = readStoredItems(Buffer.from(text), "lines", "jobs.txt");
   return Array.from({ length: items.count }, (_unused, at) => items.at(at).text);
 }
 
+function isTakenForUtf16(text: string): boolean {
+  const bytes = Buffer.from(text);
+  return itemsWithUtf16Mark(bytes) !== bytes;
+}
+
 test("only comments go, whatever ends the lines", async () => {
   const text = fc.string({ unit: fc.constantFrom(..."a#é \t\n\r\0".split("")), maxLength: 30 });
   await fc.assert(
     fc.property(text, (list) => {
+      fc.pre(![list, withoutComments(list)].some(isTakenForUtf16));
       expect(itemsIn(withoutComments(list))).toEqual(
         itemsIn(list).filter((one) => !isComment(one)),
       );

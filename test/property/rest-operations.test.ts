@@ -84,7 +84,8 @@ function requestTo(described: DescribedOperation): fc.Arbitrary<Request> {
         Object.fromEntries(inPlace("path").map((each) => [each.name, pathPart(each)])),
       ),
       query: textsOf(inPlace("query")),
-      headers: textsOf(inPlace("header")),
+      // The schema is that of whole tasks. `lists.test.ts` checks what `Prefer` leaves of them.
+      headers: textsOf(inPlace("header").filter(({ name }) => name !== "Prefer")),
       type: fc.constantFrom(...contentTypes),
       body: fc.oneof(
         { arbitrary: json.map((value) => JSON.stringify(value)), weight: 8 },

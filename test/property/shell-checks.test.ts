@@ -55,6 +55,11 @@ function isVisible([{ text }, wrap]) {
   return wrap !== substitution || !untrapped.some((command) => text.includes(command));
 }
 
+/** In a substitution, bash 5.2 itself can drop a `;` that comes after a here-document. */
+function isReadRight([{ text }, wrap]) {
+  return wrap !== substitution || !/<<E[^]*;/.test(text);
+}
+
 const { script } = fc.letrec((tie) => ({
   script: fc
     .tuple(fc.array(tie("command"), { minLength: 1, maxLength: 3 }), fc.constantFrom("; ", "\n"))
@@ -70,6 +75,7 @@ const { script } = fc.letrec((tie) => ({
     fc
       .tuple(tie("script"), fc.constantFrom(...wrappers))
       .filter(isVisible)
+      .filter(isReadRight)
       .map(([inner, wrap]) => ({ ...inner, text: wrap(inner.text) })),
   ),
 }));
