@@ -69,7 +69,11 @@ test("each item has its own exit code, log and directory, also after a retry", a
   expect(failed.err).toMatch(/^==> 20: \w+, exit 3 <==\ne20\n$/);
 
   writeFileSync(mended, "");
-  expect(await cli.output("retry", "sweep", "--wait")).toMatch(/1 of 5 members.*\n.*5 succeeded/);
+  expect(await cli.blanket("retry", "sweep", "--wait")).toEqual({
+    code: 0,
+    out: expect.stringMatching(/1 of 5 members.*\n.*5 succeeded/),
+    err: expect.stringMatching(/^This retry uses the upload "seed" as last sent\..*\n$/),
+  });
   const logs = await cli.output("logs", "sweep", "--json", "--stream", "stdout", "--tail", "1");
   expect(
     logs
