@@ -152,8 +152,11 @@ function mayStay(
     after.some((each) => each.id === task.id && !each.ended);
   if (awaitsUnreadable(view, machine, cluster) || awaitsLostRound(cluster, id)) return true;
   if (state !== "HELD" && (group !== null || state === "BLOCKED")) return open.some(isAwaited);
-  if (state === "WAITING" && needsLostRecord(cluster, id)) return true;
-  if (state === "WAITING" && awaitsStuckGroup(view, cluster, open)) return true;
+  if (
+    state === "WAITING" &&
+    (needsLostRecord(cluster, id) || awaitsStuckGroup(view, cluster, open))
+  )
+    return true;
   return cannotStart(view, machine, cluster, lists) || isBehindStuckGang(view, cluster, open);
 }
 
