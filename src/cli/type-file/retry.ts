@@ -65,7 +65,8 @@ export async function createFileRetry(
     sayIfUnchanged(tasks) {
       for (const task of tasks) {
         const { type } = task;
-        if (told.has(type)) continue;
+        const hasSentFiles = isSubmittedType(type) || ownUploads(task).length > 0;
+        if (!hasSentFiles || told.has(type)) continue;
         told.add(type);
         const files = task.files.filter(({ path }) => asked.files?.[path] !== null);
         const source = resent.get(type);

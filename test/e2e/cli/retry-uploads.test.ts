@@ -31,3 +31,17 @@ test("the advice leaves out uploaded items, which -f cannot replace", async () =
   const { err } = await shell(`cd ${await tempDirectory()}; ${run}`, { BLANKET_URL: node.url });
   expect(err).toMatch(/blanket retry \w+$/m);
 });
+
+test("a retried task without uploads does not silence the notice for the next", async () => {
+  const node = await startTestNode();
+  onTestFinished(() => node.dispose());
+  const lines = [
+    "echo 'exit 1' > go.sh",
+    "blanket run --name bare --wait -- false",
+    "blanket run --name sent -f go.sh --wait -- sh go.sh",
+    "blanket retry all -y",
+  ];
+  const script = `cd ${await tempDirectory()}; ${lines.join("; ")}`;
+  const { err } = await shell(script, { BLANKET_URL: node.url });
+  expect(err).toContain('the upload "go.sh" as last sent');
+});
