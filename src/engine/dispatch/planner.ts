@@ -246,7 +246,8 @@ function inputOf(state: State): PlanInput & { readonly hosts: ReturnType<typeof 
 
 function termsOfQueued(state: State, task: WaitingTask): Terms {
   const { deps, expectations, seenAt } = state;
-  const record = deps.replica.live(task.id)?.working;
+  // Not `working`, or a gang would drop out of the plan while a rank's claim is being stored.
+  const record = deps.replica.live(task.id)?.published;
   // Nothing takes a task out of its queue at the moment when it becomes blocked.
   if (record === undefined || deps.startGate.blocker(record) !== undefined) {
     state.hasSkips = true;

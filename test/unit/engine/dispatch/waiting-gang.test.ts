@@ -102,6 +102,17 @@ it("keeps a node that becomes free in place of one that is still busy", async ()
   expect([runsOf("ddp").length, runsOf("small").length]).toEqual([2, 0]);
 });
 
+it.each([50, 100, 200])("keeps its room while a claim takes %d ms to store", async (ms) => {
+  const { add, cancel, machines, pass, runsOf } = await start();
+  const long = await add("long", gpus(1, { tags: ["badger"] }));
+  await add("ddp", gpus(4, { gang: 3 }));
+  await add("small", gpus(1, range(4)));
+  machines.otter.disk().syncMs = () => ms;
+  await cancel(long);
+  await pass(15_000);
+  expect([runsOf("ddp").length, runsOf("small").length]).toEqual([3, 0]);
+});
+
 it("preempts nothing until the gang has all its permits", async () => {
   const { add, apply, count, cancel, pass, runsOf } = await start();
   await apply("licensed", `command = "true"\nconcurrency = { limit = 3 }`);
