@@ -1,6 +1,7 @@
 import { sharesNoPort } from "../../core/rights/shared-ports.ts";
 import { Command } from "../command.ts";
 import { connect } from "../connect/connect.ts";
+import { createCallerCheck } from "../enter/forward-callers.ts";
 import { choosePort } from "../enter/forward-port.ts";
 import { firstRun } from "../enter/forward-schedule.ts";
 import { forward } from "../enter/forward.ts";
@@ -12,7 +13,7 @@ import { findTaskOrSchedule } from "../schedule/find.ts";
 export class Forward extends Command {
   static override summary = "Reach a task's port from this machine.";
   static override description =
-    "Listens on 127.0.0.1, and passes each connection through the cluster to a port on which the task's own processes listen. A container with its own network offers only the ports of --expose. It runs until you stop it, or the task ends. Every user of this machine can connect.\n\nWith a schedule's name, or a run of an @always schedule, it waits for the next run and follows restarts and moves. A connection then waits up to 2 minutes for the port to listen.\n\nIf you may not enter the task, you can still reach a port that it shares, as with --expose web:shared.";
+    "Listens on 127.0.0.1, and passes each connection through the cluster to a port on which the task's own processes listen. A container with its own network offers only the ports of --expose. It runs until you stop it, or the task ends. On Linux, only you and root can connect. On other systems, every user of this machine can.\n\nWith a schedule's name, or a run of an @always schedule, it waits for the next run and follows restarts and moves. A connection then waits up to 2 minutes for the port to listen.\n\nIf you may not enter the task, you can still reach a port that it shares, as with --expose web:shared.";
   static override examples = [
     "blanket forward notebook",
     "blanket forward train 6006",
@@ -32,7 +33,10 @@ export class Forward extends Command {
       description: "The port on this machine. Default: the task's own number if it is free.",
     }),
   };
-  static override flags = oclifFlags(connectionFlags);
+  static override flags = oclifFlags({
+    ...connectionFlags,
+    "all-users": { kind: "switch", summary: "Let every user of this machine connect." },
+  });
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Forward);
@@ -44,6 +48,9 @@ export class Forward extends Command {
     if (task.private && task.ports.length === 0)
       throw sharesNoPort(args.id, { owner: task.owner, private: true });
     const choice = choosePort(task, args.port, args.local_port);
-    await forward(client, task, choice, isTask ? undefined : found.name);
+    await forward(client, task, choice, {
+      schedule: isTask ? undefined : found.name,
+      checkCaller: flags["all-users"] ? undefined : createCallerCheck(),
+    });
   }
 }

@@ -19,11 +19,18 @@ import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { print, say, stopSignal } from "../terminal/terminal.ts";
+import type { CallerCheck } from "./forward-callers.ts";
 import { isForGood, type PortChoice, probePort } from "./forward-port.ts";
 import { type Follower, followSchedule } from "./forward-schedule.ts";
 import { notingSilence } from "./notices.ts";
 
 const checkEveryMs = 2_000;
+
+interface ForwardOptions {
+  readonly schedule: string | undefined;
+  /** Without it, every user of this machine may connect. */
+  readonly checkCaller: CallerCheck | undefined;
+}
 
 /**
  * Serves a task's port on this machine's loopback, until the task has ended for good. With
@@ -33,7 +40,7 @@ export async function forward(
   client: Client,
   found: TaskView,
   choice: PortChoice,
-  schedule?: string,
+  { schedule, checkCaller }: ForwardOptions,
 ) {
   const { port } = choice;
   const { id } = found;
@@ -57,7 +64,11 @@ export async function forward(
     ? (signal) => connectToRun(client, follower, port, signal)
     : (signal) => client.openStream("forward", id, { port }, signal);
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
-    carry(connect, socket, stop.signal).then(() => (said = ""), failed);
+    const connectCaller: Connect = async (signal) => {
+      await checkCaller?.(socket);
+      return connect(signal);
+    };
+    carry(connectCaller, socket, stop.signal).then(() => (said = ""), failed);
   });
   async function checkTask(): Promise<void> {
     const now = await client.task(id);

@@ -2,6 +2,7 @@
  * Goal: `tty` and `ports` work in every kind of task, and `forward` reaches only the task.
  * @module-tag smoke
  */
+import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -13,6 +14,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { eventually } from "../../support/eventually.ts";
+import { skipUnless } from "../../support/needs.ts";
 import { freePort } from "../../support/node.ts";
 import { onHost, readAll, usePair } from "./pair.ts";
 
@@ -199,6 +201,23 @@ describe("forward", () => {
   }
   const echoOf = async (port: number) =>
     String(await buffer(connect({ host: "127.0.0.1", port, allowHalfOpen: true }).end("x")));
+
+  test("admits other users of the machine only with --all-users", async () => {
+    skipUnless(process.getuid?.() === 0, "needs root, to connect as another user");
+    const { id } = await running(serve, { ports: ["web"] });
+    await logs(id, "up");
+    const askAsNobody = (port: number) =>
+      spawnSync("bash", ["-c", `exec 3<>/dev/tcp/127.0.0.1/${port}; printf bye >&3; cat <&3`], {
+        uid: 65_534,
+        cwd: "/",
+        encoding: "utf8",
+      }).stdout;
+    const own = startForward(id);
+    expect(askAsNobody(await own.port())).toBe("");
+    await own.says("refused a connection of the user with the id 65534");
+    expect(await echoOf(await own.port())).toBe("x");
+    expect(askAsNobody(await startForward(id, "--all-users").port())).toBe("bye");
+  });
 
   // kubernetes/kubectl#1169: one refused connection ends the whole forward.
   test("reaches a port without --expose, once its server is up", async () => {

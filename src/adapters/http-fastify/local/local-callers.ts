@@ -2,11 +2,12 @@ import type { Socket } from "node:net";
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
+import type { Connection } from "../../../config/connection-owner.ts";
 import { isSameSecret } from "../../../core/access/credential.ts";
 import { isOwner, type Owners, type UnixUser } from "../../../core/access/local-access.ts";
 import { assert, BlanketError } from "../../../core/errors.ts";
 import { originOf, isFromOwnMachine } from "../caller-address.ts";
-import { createOwnerLookup, type Connection } from "./socket-owner.ts";
+import { createOwnerLookup } from "./socket-owner.ts";
 
 declare module "fastify" {
   interface FastifyRequest {

@@ -3,13 +3,8 @@ import { endianness } from "node:os";
 
 import type * as Koffi from "koffi";
 
+import type { RawEndpoint } from "../../../config/connection-owner.ts";
 import { orUndefined } from "../../../core/errors.ts";
-
-export interface RawEndpoint {
-  /** 4 or 16 bytes, in network order. */
-  readonly address: Buffer;
-  readonly port: number;
-}
 
 /** Returns the user id of the open TCP socket with these ends, or undefined. */
 export type SocketQuery = (local: RawEndpoint, remote: RawEndpoint) => number | undefined;

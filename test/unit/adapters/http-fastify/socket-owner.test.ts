@@ -10,11 +10,8 @@ import { array, assert, constantFrom, nat, property, record } from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 
 import { loadSocketQuery } from "../../../../src/adapters/http-fastify/local/socket-diag.ts";
-import {
-  clientUserId,
-  createOwnerLookup,
-  rawEndpoint,
-} from "../../../../src/adapters/http-fastify/local/socket-owner.ts";
+import { createOwnerLookup } from "../../../../src/adapters/http-fastify/local/socket-owner.ts";
+import { clientUserId, rawEndpoint } from "../../../../src/config/connection-owner.ts";
 
 const hasIpv6 = networkInterfaces()["lo"]?.some(({ address }) => address === "::1") === true;
 const six = [
