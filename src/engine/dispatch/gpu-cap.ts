@@ -5,6 +5,7 @@ import {
   onePerGang,
   planId,
   type ReadyQueues,
+  scanDepthMax,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import type { TaskRecord } from "../../core/record/record.ts";
@@ -58,7 +59,7 @@ export interface GpuCap {
   pause(task: Owned): void;
   /** Delays a new task likewise, because an earlier one may still be on its way to this node. */
   queued(task: WaitingTask): void;
-  /** Delays the owner's claims while a task has left its queue, but does not count yet. */
+  /** Delays claims while a task has left its queue, but does not count yet. */
   withdrawn(id: TaskId): void;
   isPaused(task: WaitingTask): boolean;
   /**
@@ -182,8 +183,8 @@ function createPauses(
 ): Pick<GpuCap, "pause" | "queued" | "withdrawn" | "isPaused" | "takeRetryMs"> {
   const [ofOwners, ofTasks] = [new Map<string, number>(), new WeakMap<WaitingTask, number>()];
   const isContested = (needs: Needs): boolean => applies(needs) && !members.isAlone();
-  /** A claim counts once it is stored. These are the owners of those that are being written. */
-  const unstored = new Map<TaskId, string>();
+  /** Claims that are being written, although their tasks have already left the queues. */
+  const unstored = new Set<TaskId>();
   let retryMs: number | undefined;
   let catchUpEndsAt: number | undefined;
   let caughtUpAt: number | undefined;
@@ -216,7 +217,7 @@ function createPauses(
       if (task?.working.decided.value.phase !== "CLAIMED") return;
       if (task.published?.decided.value.phase === "CLAIMED") return;
       if (!isContested(task.working.decided.spec)) return;
-      unstored.set(id, replica.rows.ownerOf(task.working));
+      unstored.add(id);
       // The writer reports a failure.
       void Promise.allSettled([task.committed]).then(() => unstored.delete(id));
     },
@@ -226,7 +227,9 @@ function createPauses(
         ofOwners.get(task.owner) ?? 0,
         ofTasks.get(task) ?? 0,
         catchUpPauseEnd(),
-        [...unstored.values()].includes(task.owner) ? clock.monotonic() + writeMs : 0,
+        unstored.size > 0 || isStoringChange(replica, lists(), isContested)
+          ? clock.monotonic() + writeMs
+          : 0,
       );
       const leftMs = Math.ceil(until - clock.monotonic());
       if (leftMs > 0) retryMs = Math.min(retryMs ?? leftMs, leftMs);
@@ -239,6 +242,22 @@ function createPauses(
       return taken;
     },
   };
+}
+
+/** A claim or an end counts once it is stored. Until then, this node plans from an old view. */
+function isStoringChange(
+  replica: Replica,
+  lists: ReturnType<Queued["lists"]>,
+  isCapped: GpuCap["applies"],
+): boolean {
+  const queued = lists.flatMap((list) =>
+    list[0] && isCapped(list[0].needs) ? list.slice(0, scanDepthMax) : [],
+  );
+  return [...queued, ...replica.rows.bucket("claimed")].some(({ id }) => {
+    const { working, published } = replica.live(id) ?? {};
+    const isSame = working?.decided.value.phase === published?.decided.value.phase;
+    return !isSame && working !== undefined && isCapped(working.decided.spec);
+  });
 }
 
 /** These two are in thousandths. */

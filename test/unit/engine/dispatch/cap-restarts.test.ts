@@ -94,3 +94,20 @@ it("holds while a node stores a peer's claim", async () => {
   await pass(15_000);
   expect(runs.map((run) => run.node)).toEqual(["badger", "otter"]);
 });
+
+it("holds if a node gets room while its disk delays the news of a later task's claim", async () => {
+  const { job, pass, machines, runsOf, script } = await start();
+  script.first = { runMs: 10_000 };
+  script.second = { runMs: 10_200 };
+  await Promise.all([
+    job("first", { ...gpus(2), owner: "bob", tags: ["otter"] }),
+    job("second", { ...gpus(2), owner: "cy", tags: ["rabbit"] }),
+  ]);
+  await pass(1_000);
+  await job("long", { ...gpus(2), tags: ["rabbit"] });
+  await job("long", { ...gpus(2), tags: ["otter"] });
+  await pass(8_000);
+  machines.rabbit.disk().syncMs = () => 1_000;
+  await pass(30_000);
+  expect(runsOf("long")).toHaveLength(1);
+});
