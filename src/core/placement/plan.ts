@@ -7,6 +7,7 @@ import { gpuThousandthsOf } from "../resources/resources.ts";
 import type { Keeping } from "../resources/room.ts";
 import { firstPassing } from "../sorted-list.ts";
 import { addCount } from "../stats/histogram.ts";
+import { longestStopMs } from "../stop/grace.ts";
 import { needsGpus } from "./eligible.ts";
 import { compareInLine, type LineOrder } from "./fair-share.ts";
 import {
@@ -111,6 +112,8 @@ export interface Candidate extends WaitingTask, Terms {
   readonly entry: WaitingTask;
   /** Tasks of one kind have the same place on a node. */
   readonly kind: number;
+  /** The time that its victims may have taken to stop, which must not cost it kept room. */
+  readonly leadMs: number;
 }
 
 /** A node as the plan so far leaves it. */
@@ -181,10 +184,11 @@ function waveOf({ needs }: WaitingTask): string {
 function candidateOf({ input, kinds }: Draft, entry: WaitingTask): Candidate {
   const terms = input.termsOf(entry);
   const { timeoutMs, graceMs } = terms.limit;
-  const key = `${claimantKey(entry)} ${timeoutMs} ${graceMs}`;
+  const leadMs = input.owed?.has(planId(entry)) ? longestStopMs(graceMs) : 0;
+  const key = `${claimantKey(entry)} ${timeoutMs} ${graceMs} ${leadMs}`;
   const kind = kinds.get(key) ?? kinds.size;
   kinds.set(key, kind);
-  return { entry, kind, ...entry, ...terms };
+  return { entry, kind, leadMs, ...entry, ...terms };
 }
 
 /** A task gets all the places that it needs, or none. Returns whether it got them. */
@@ -236,7 +240,7 @@ function placesOf(which: "free" | "taken", draft: Draft, task: Candidate, open: 
     if (cache[task.kind] === undefined) {
       const isAllowed = (host: Host): boolean =>
         site.keeps
-          .filter(({ keep }) => isKeptFrom(keep, host, task, draft.input.now))
+          .filter(({ keep }) => isKeptFrom(keep, host, task, draft.input.now - task.leadMs))
           .every(({ keep }) => isClosedTo(keep.task, site.host, host));
       cache[task.kind] = placeOn(site.host, task, isAllowed) ?? null;
     }
