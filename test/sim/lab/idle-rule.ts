@@ -1,6 +1,7 @@
 // I66: nothing idles while a waiting job may use it. @see docs/simulation.md#a-gpu-lab
 
 import type { Machine } from "../host/machine.ts";
+import { wasPreempted } from "../judge/preemption-rules.ts";
 import {
   cappedOf,
   describeJob,
@@ -13,12 +14,14 @@ import {
 } from "./job.ts";
 import {
   type Command,
+  commandsOf,
   fitsInto,
   type Free,
   freeOn,
   heldBy,
   isUnderCap,
   type Ledger,
+  preempterOf,
   runningAt,
   waitingJobs,
 } from "./ledger.ts";
@@ -26,6 +29,7 @@ import {
 /** Longer than a node waits for another to claim, or a victim takes to stop. */
 export const patienceMs = 6_000;
 const shortMsMax = 3_600_000;
+const handoverMsMax = 60_000;
 /** Clocks differ, and a node takes a moment to act. */
 const marginMs = 1_000;
 
@@ -65,7 +69,7 @@ function openingsOf(moment: Moment, job: Job, before: Openings | undefined): Ope
   const open = new Map<Machine, Opening>();
   for (const machine of job.machines) {
     const free = freeOn(machine, running);
-    if (!fitsInto(free, job)) continue;
+    if (!fitsInto(free, job) || isHandedOver(moment, machine, job)) continue;
     const opening = before?.get(machine) ?? { since: now, rivals: new Map() };
     open.set(machine, opening);
     for (const rival of waiting) {
@@ -75,6 +79,21 @@ function openingsOf(moment: Moment, job: Job, before: Openings | undefined): Ope
     }
   }
   return open;
+}
+
+/**
+ * Whether the owner's overdue command has made way for a job that still waits. That closes its
+ * machine to the owner's preemptible jobs for a minute, and for a gang all machines.
+ */
+function isHandedOver({ ledger, now, waiting }: Moment, machine: Machine, job: Job): boolean {
+  if (!job.isPreemptible || ledger.timeoutMsMax === undefined) return false;
+  const overdueMs = ledger.timeoutMsMax - marginMs;
+  return commandsOf(ledger).some(({ job: victim, run }) => {
+    if (victim.owner !== job.owner || !wasPreempted(run)) return false;
+    if (run.endedAt - run.startedAt < overdueMs || now - run.endedAt > handoverMsMax) return false;
+    const heir = preempterOf(ledger, run);
+    return waiting.includes(heir) && (heir.gang !== undefined || run.machine === machine);
+  });
 }
 
 /** Each rival accounts for as many idle machines as it has members. */

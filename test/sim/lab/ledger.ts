@@ -40,6 +40,12 @@ export function commandsOf({ jobs }: Ledger): readonly Command[] {
   return [...jobs.values()].flatMap((job) => job.runs.map((run) => ({ job, run })));
 }
 
+/** The job for which a command was preempted. */
+export function preempterOf({ jobs }: Ledger, { machine, preemptedBy }: SeenRun): Job {
+  const record = machine.disk().get("task", preemptedBy);
+  return jobs.get(record.decided.spec.environment["ORDER"]) as Job;
+}
+
 export function runningAt(ledger: Ledger, time: number): readonly Command[] {
   return commandsOf(ledger).filter(
     ({ run }) => run.startedAt <= time && time < (run.endedAt ?? Infinity),

@@ -4,7 +4,7 @@ import { wasPreempted } from "../judge/preemption-rules.ts";
 import type { SeenRun } from "../judge/task-facts.ts";
 import { patienceMs } from "./idle-rule.ts";
 import { cappedOf, describeJob, type Job, killGraceMs } from "./job.ts";
-import { type Command, commandsOf, type Ledger } from "./ledger.ts";
+import { type Command, commandsOf, type Ledger, preempterOf } from "./ledger.ts";
 
 /** A node has decided to stop its victim at most this long before the victim's end. */
 const decisionMs = killGraceMs + 1_000;
@@ -16,8 +16,7 @@ export function createVictimRule(ledger: Ledger): () => string | undefined {
 
   function faultOf({ job: victim, run }: Command): string | undefined {
     judged.add(run);
-    const record = run.machine.disk().get("task", run.preemptedBy);
-    const job = ledger.jobs.get(record.decided.spec.environment["ORDER"]) as Job;
+    const job = preempterOf(ledger, run);
     const since = run.endedAt - decisionMs;
     if (job.runs.some(({ startedAt }) => startedAt > since)) {
       trace.count("", `a ${job.gang ? "gang" : "task"} starts after its preemption`);
@@ -25,7 +24,7 @@ export function createVictimRule(ledger: Ledger): () => string | undefined {
         trace.count("", "a job starts in the place of an overdue one");
       return undefined;
     }
-    const excuse = excuseOf(ledger, job, since) ?? lateRivalOf(ledger, job, run);
+    const excuse = excuseOf(ledger, job, victim, since) ?? lateRivalOf(ledger, job, run);
     if (excuse === undefined)
       return `${describeJob(victim)} was preempted for ${describeJob(job)}, which does not start (I67)`;
     trace.count("", `preempted in vain: ${excuse}`, () => job.order);
@@ -40,16 +39,22 @@ export function createVictimRule(ledger: Ledger): () => string | undefined {
       .find((fault) => fault !== undefined);
 }
 
-function excuseOf(ledger: Ledger, job: Job, since: number): string | undefined {
+function excuseOf(ledger: Ledger, job: Job, victim: Job, since: number): string | undefined {
   if (job.cancelledAt !== undefined) return "cancelled";
   if (ledger.disturbedAt > since) return "a daemon was away";
   const arrivals = [...ledger.jobs.values()].filter(
-    (other) => other !== job && other.submittedAt > since && outranks(other, job),
+    (other) =>
+      other !== job && other !== victim && hasArrived(other, since) && outranks(other, job),
   );
   const isOvertaken = arrivals.some(
     (other) => contends(other, job) && (other.priority > job.priority || other.runs.length > 0),
   );
   return isOvertaken ? "another job arrived" : undefined;
+}
+
+/** A victim arrives in the queue a second time. */
+function hasArrived({ submittedAt, runs }: Job, since: number): boolean {
+  return submittedAt > since || runs.some((run) => wasPreempted(run) && run.endedAt > since);
 }
 
 /** A job may end while the victims stop, and so complete the place of one with a higher rank. */
