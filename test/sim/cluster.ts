@@ -40,12 +40,13 @@ export function hasMet(machine: Machine, other: Machine): boolean {
 }
 
 /** Whether they have met, and not both got another address since that the other never heard of. */
-export function canFind({ addressOf }: Cluster, one: Machine, other: Machine): boolean {
-  const knowsWay = (from: Machine, to: Machine): boolean => {
-    const known = from.disk().get("member", to.nodeId());
-    return known?.member.addresses.includes(addressOf(to.name)) === true;
-  };
-  return hasMet(one, other) && (knowsWay(one, other) || knowsWay(other, one));
+export function canFind(cluster: Cluster, one: Machine, other: Machine): boolean {
+  return hasMet(one, other) && (knowsWay(cluster, one, other) || knowsWay(cluster, other, one));
+}
+
+export function knowsWay({ addressOf }: Cluster, from: Machine, to: Machine): boolean {
+  const known = from.disk().get("member", to.nodeId());
+  return known?.member.addresses.includes(addressOf(to.name)) === true;
 }
 
 /** The machine that has this identity, with all that it ever stored under it. */

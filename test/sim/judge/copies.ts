@@ -1,6 +1,6 @@
 import { epochOf } from "../../../src/core/record/chain.ts";
 import type { TaskRecord } from "../../../src/core/record/record.ts";
-import { quorum } from "../../../src/core/register/value.ts";
+import { compareBallots, quorum } from "../../../src/core/register/value.ts";
 import { type Cluster, keySpace, votersOf } from "../cluster.ts";
 
 /**
@@ -42,9 +42,26 @@ export function lacksQuorum(cluster: Cluster, id: string): boolean {
   return sound.length < quorum(voters.length);
 }
 
+/** Whether the key was used again, and the highest vote is for the first task, whose spec is lost. */
+function isOutvotedByFirstUse(cluster: Cluster, id: string): boolean {
+  const { value, spec } = recordOf(cluster, id)?.decided ?? {};
+  if (value === undefined || spec?.key === undefined) return false;
+  const key = voteKey(cluster, id);
+  const [highest] = cluster.machines
+    .flatMap(({ disk }) => {
+      const vote = disk().get("register", key);
+      return vote ? { ...vote, isSpecLost: disk().wasDamaged("task", id) } : [];
+    })
+    .toSorted((a, b) => compareBallots(b.acceptedBallot, a.acceptedBallot));
+  if (highest?.isSpecLost !== true) return false;
+  return (
+    highest.accepted?.rev === 0 && value.rev === 0 && highest.accepted.specHash !== value.specHash
+  );
+}
+
 /** Whether damage keeps the cluster from ever deciding anything about the record again. */
 export function isBeyondRepair(cluster: Cluster, id: string): boolean {
-  if (isUnreadable(cluster, id)) return true;
+  if (isUnreadable(cluster, id) || isOutvotedByFirstUse(cluster, id)) return true;
   // A pending submission becomes a record only through the key space.
   const isPending = cluster.machines.some(({ disk }) => disk().get("pending", id) !== undefined);
   if (isPending && recordOf(cluster, id) === undefined) return isBeyondRepair(cluster, keySpace);

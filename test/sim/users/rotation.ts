@@ -5,6 +5,7 @@ import {
   withJoinSecret,
 } from "../../../src/core/access/keyring.ts";
 import type { Rotation } from "../../../src/core/membership/node-view.ts";
+import { knowsWay } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { Finding } from "../judge/finding.ts";
 import type { World } from "../world.ts";
@@ -50,17 +51,24 @@ export function rotate(
  * Restarts the machines that missed a rotation with a new join token. Returns what is still
  * unsettled: at rest, all machines use one secret.
  */
-export function rejoinLockedOut({ machines, trace }: World): string | undefined {
+export function rejoinLockedOut(world: World): string | undefined {
+  const { machines, trace } = world;
   const [newest] = machines
     .map(({ disk }) => disk().keyring.active)
     .toSorted((a, b) => b.generation - a.generation || (a.secret < b.secret ? 1 : -1));
   if (newest === undefined) return undefined;
-  for (const { name, disk, killDaemon } of machines) {
-    if (knownSecrets(disk().keyring).includes(newest.secret)) continue;
+  const hasSwitched = ({ disk }: Machine) => disk().keyring.active.secret === newest.secret;
+  // Those that have revoked its secret cannot dial it, so it must know the address of one.
+  const canCatchUp = (machine: Machine) =>
+    knownSecrets(machine.disk().keyring).includes(newest.secret) &&
+    machines.some((other) => hasSwitched(other) && knowsWay(world, machine, other));
+  for (const machine of machines) {
+    if (hasSwitched(machine) || canCatchUp(machine)) continue;
+    const { name, disk, killDaemon } = machine;
     trace.count(name, "rejoins with a new token");
     killDaemon();
     disk().keyring = withJoinSecret(disk().keyring, newest);
   }
-  const behind = machines.find(({ disk }) => disk().keyring.active.secret !== newest.secret);
+  const behind = machines.find((machine) => !hasSwitched(machine));
   return behind && `${behind.name} has not switched to the newest cluster secret`;
 }
