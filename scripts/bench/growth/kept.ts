@@ -16,7 +16,7 @@ const idleMs = 125_000;
 /** For the writes that follow a start. */
 const settleMs = 10_000;
 
-/** The budgets are the figures for a million ended tasks in docs/performance.md. */
+/** Tasks that stay should cost no more than a million that retention will delete. */
 export const kept: Figure = {
   id: "kept",
   title: "A long history: one node whose ended tasks all stay",
