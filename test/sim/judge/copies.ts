@@ -42,7 +42,7 @@ export function lacksQuorum(cluster: Cluster, id: string): boolean {
   return sound.length < quorum(voters.length);
 }
 
-/** Whether the key was used again, and the highest vote is for the first task, whose spec is lost. */
+/** Whether the key was reused, and the highest vote is for the first task, whose spec is lost. */
 function isOutvotedByFirstUse(cluster: Cluster, id: string): boolean {
   const { value, spec } = recordOf(cluster, id)?.decided ?? {};
   if (value === undefined || spec?.key === undefined) return false;
