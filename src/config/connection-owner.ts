@@ -1,7 +1,7 @@
 // Finds the user at the other end of a local TCP connection, in the tables of Linux.
 
 import { readFile } from "node:fs/promises";
-import { isIPv4 } from "node:net";
+import { isIPv4, type Socket } from "node:net";
 import { endianness } from "node:os";
 
 import { socketsBetween } from "../contract/proc/tcp-table.ts";
@@ -28,6 +28,15 @@ export type OwnerLookup = (connection: Connection) => Promise<number | undefined
 
 /** The kernel writes the table page by page, and can skip a row while other sockets close. */
 const readsMax = 3;
+
+/** For a socket that a server has accepted. */
+export function connectionOf(socket: Socket): Connection {
+  const { remoteAddress = "", remotePort = 0, localAddress = "", localPort = 0 } = socket;
+  return {
+    client: { address: remoteAddress, port: remotePort },
+    server: { address: localAddress, port: localPort },
+  };
+}
 
 /** Reading a table takes milliseconds, and longer with every socket. */
 export function createTableLookup(): OwnerLookup {

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 
-import { createTableLookup } from "../../config/connection-owner.ts";
+import { connectionOf, createTableLookup } from "../../config/connection-owner.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 /** @throws STREAM_REFUSED */
@@ -13,11 +13,8 @@ export type CallerCheck = (socket: Socket) => Promise<void>;
 export function createCallerCheck(): CallerCheck | undefined {
   if (process.platform !== "linux") return undefined;
   const findOwner = createTableLookup();
-  return async ({ remoteAddress = "", remotePort = 0, localAddress = "", localPort = 0 }) => {
-    const userId = await findOwner({
-      client: { address: remoteAddress, port: remotePort },
-      server: { address: localAddress, port: localPort },
-    });
+  return async (socket) => {
+    const userId = await findOwner(connectionOf(socket));
     if (userId === 0 || userId === process.geteuid?.()) return;
     const caller = userId === undefined ? "an unknown user" : `the user with the id ${userId}`;
     const message = `refused a connection of ${caller}; to admit every user of this machine, add --all-users.`;

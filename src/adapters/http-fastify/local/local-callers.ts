@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import type { Connection } from "../../../config/connection-owner.ts";
+import { connectionOf } from "../../../config/connection-owner.ts";
 import { isSameSecret } from "../../../core/access/credential.ts";
 import { isOwner, type Owners, type UnixUser } from "../../../core/access/local-access.ts";
 import { assert, BlanketError } from "../../../core/errors.ts";
@@ -70,14 +70,6 @@ export function identifyUnixUsers(app: FastifyInstance, policy: LocalPolicy): vo
     if (request.unixUser === undefined && needsOwner(request)) void identify(request, done);
     else done();
   });
-}
-
-function connectionOf(socket: Socket): Connection {
-  const { remoteAddress = "", remotePort = 0, localAddress = "", localPort = 0 } = socket;
-  return {
-    client: { address: remoteAddress, port: remotePort },
-    server: { address: localAddress, port: localPort },
-  };
 }
 
 /**
