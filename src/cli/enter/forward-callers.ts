@@ -16,8 +16,10 @@ export function createCallerCheck(): CallerCheck | undefined {
   return async (socket) => {
     const userId = await findOwner(connectionOf(socket));
     if (userId === 0 || userId === process.geteuid?.()) return;
-    const caller = userId === undefined ? "an unknown user" : `the user with the id ${userId}`;
-    const message = `refused a connection of ${caller}; to admit every user of this machine, add --all-users.`;
+    const message =
+      userId === undefined
+        ? "dropped a connection whose user cannot be found, because its client had already closed it or runs outside WSL; let the client wait for an answer, or admit every user with --all-users."
+        : `refused a connection of the user with the id ${userId}; to admit every user of this machine, add --all-users.`;
     throw new BlanketError("STREAM_REFUSED", message);
   };
 }

@@ -195,6 +195,7 @@ describe("forward", () => {
     return {
       port: async () =>
         Number(await eventually("it listens", () => /:(\d+) leads/.exec(out())?.[1])),
+      child,
       out,
       says: (text: string) => eventually(`it says ${text}`, () => err.includes(text)),
     };
@@ -217,6 +218,17 @@ describe("forward", () => {
     await own.says("refused a connection of the user with the id 65534");
     expect(await echoOf(await own.port())).toBe("x");
     expect(askAsNobody(await startForward(id, "--all-users").port())).toBe("bye");
+  });
+
+  test("says why it refuses a client that has already closed its socket", async () => {
+    const { id } = await running(serve, { ports: ["web"] });
+    const forward = startForward(id);
+    const port = await forward.port();
+    forward.child.kill("SIGSTOP");
+    const client = spawnSync("bash", ["-c", `printf bye >/dev/tcp/127.0.0.1/${port}`]);
+    forward.child.kill("SIGCONT");
+    expect(client.status).toBe(0);
+    await forward.says("its client had already closed it");
   });
 
   // kubernetes/kubectl#1169: one refused connection ends the whole forward.
