@@ -40,6 +40,9 @@ export async function startMachine(name: string): Promise<Machine> {
     return execFileSync("nsenter", [...enter, ...command.split(" ")], { input, encoding: "utf8" });
   }
 
+  // The pid of a holder that has ended may belong to another machine by now.
+  const isHeld = () => child.exitCode === null && child.signalCode === null;
+
   run("ip link set lo up");
   return {
     name,
@@ -54,10 +57,12 @@ export async function startMachine(name: string): Promise<Machine> {
       });
       server.close();
     },
-    killAll: () => killAllOf(pid),
+    killAll() {
+      if (isHeld()) killAllOf(pid);
+    },
     async dispose() {
+      if (!isHeld()) return;
       killAllOf(pid);
-      if (child.exitCode !== null || child.signalCode !== null) return;
       child.kill("SIGKILL");
       await once(child, "exit");
     },

@@ -1,6 +1,12 @@
 import { readdirSync, readlinkSync } from "node:fs";
 
 /**
+ * That of the real machine. The parent of a test and of a holder is always there, and pid 1 can be
+ * unreadable even for root.
+ */
+const realNetwork = networkOf(process.ppid);
+
+/**
  * Ends all that runs in a machine of the tests as a power cut would, but the process that holds its
  * namespaces.
  */
@@ -13,7 +19,7 @@ export function killAllOf(holder: number): void {
 export function processesOf(holder: number): readonly number[] {
   const network = networkOf(holder);
   // What runs on the real machine is none of the tests' business.
-  if (network === undefined || network === networkOf(1)) return [];
+  if (network === undefined || realNetwork === undefined || network === realNetwork) return [];
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
     .map(Number)
