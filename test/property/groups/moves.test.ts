@@ -60,7 +60,10 @@ const round = fc.record({
   ),
 });
 
-test("retries of an edited sheet repeat only what they must", { tags: "smoke" }, async () => {
+/** A case takes up to half a second, and `test:long` asks for 2,000. */
+const slow = { tags: "smoke", timeout: 1_800_000 };
+
+test("retries of an edited sheet repeat only what they must", slow, async () => {
   const property = fc.property(fc.array(round, { minLength: 4, maxLength: 5 }), async (rounds) => {
     const cluster = await startGroupCluster(["rabbit"]);
     const { script, runs } = cluster;
