@@ -8,6 +8,7 @@ import {
   viewpointOf,
 } from "../../../core/access/owner.ts";
 import { sameData } from "../../../core/compare.ts";
+import { BlanketError } from "../../../core/errors.ts";
 import { isTaskId, type TaskId } from "../../../core/ids.ts";
 import { isTable } from "../../../core/input/is-table.ts";
 import { scheduleOwner } from "../../../core/older-data/schedule-creator.ts";
@@ -56,7 +57,9 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
       schedules: (filter = {}) => api.schedules(withMine(actor, filter)),
       applyType: (update, by) => api.applyType(update, by, actor.owner),
       async submit(given, by) {
-        const result = await api.submit(await ownedBy(deps, actor, given), by);
+        const result = await api
+          .submit(await ownedBy(deps, actor, given), by)
+          .catch(namingNoPerson(deps, actor));
         const foreign = ifForeign(actor, "the task with this key", result.task.owner);
         return {
           ...result,
@@ -64,7 +67,9 @@ export function createOwnerApi(deps: OwnerApiDeps): OwnerControl {
         };
       },
       previewSubmission: async (given, by) =>
-        api.previewSubmission(await ownedBy(deps, actor, given), by),
+        api
+          .previewSubmission(await ownedBy(deps, actor, given), by)
+          .catch(namingNoPerson(deps, actor)),
       ...changingTasks(deps, actor, api),
       ...changingSchedules(deps, actor, api),
     }),
@@ -142,6 +147,16 @@ function ifNoPerson({ options }: OwnerApiDeps, actor: Actor): readonly string[] 
   return [
     "your token has no account, so this runs as task_user and not as you. To use your own account, unset BLANKET_TOKEN and run `blanket context use local` on a node's machine, or `blanket login ssh://HOST` elsewhere",
   ];
+}
+
+/** For `catch`. Such a token is the likely reason why its holder's directory is closed. */
+function namingNoPerson(deps: OwnerApiDeps, actor: Actor): (error: unknown) => never {
+  return (error) => {
+    const [advice] = ifNoPerson(deps, actor);
+    if (!advice || !(error instanceof BlanketError) || error.details["field"] !== "cwd")
+      throw error;
+    throw new BlanketError(error.code, `${error.message} Also, ${advice}.`, error.details, error);
+  };
 }
 
 type TaskChanges = Pick<
@@ -281,7 +296,9 @@ function changingSchedules(deps: OwnerApiDeps, actor: Actor, api: ActorControl):
   }
   return {
     setSchedule: async (name, settings, ...rest) =>
-      api.setSchedule(own(name), await allowed(name, settings), ...rest).then(withOwnerNamed),
+      api
+        .setSchedule(own(name), await allowed(name, settings), ...rest)
+        .then(withOwnerNamed, namingNoPerson(deps, actor)),
     editSchedule: async (name, edit, ...rest) =>
       api.editSchedule(
         own(name),

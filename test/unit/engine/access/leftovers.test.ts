@@ -1,6 +1,7 @@
 /** Goal: tokens and schedules that outlast a conversion or their person come with advice. */
 import { expect, test } from "vitest";
 
+import { BlanketError } from "../../../../src/core/errors.ts";
 import { loginOf } from "../../../../src/core/rights/rights.ts";
 import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { isolationFindings } from "../../../../src/present/health/isolation.ts";
@@ -24,6 +25,27 @@ test("only a token that acts as no person is told how to become one", async () =
   const { id } = await lab.job("parent");
   for (const more of [{ account: "ada" }, { scope: "admin" }, { types: ["plain"] }, { task: id }])
     expect(await warningsOf({ ...old, ...more })).toEqual([]);
+});
+
+// test/faults/sharing.test.ts has a real home that is closed, but does not run in CI.
+test("it is also told so when its directory is refused", async () => {
+  const lab = await startGroupCluster(["rabbit"], { hasAccounts: true });
+  const refusalsOf = (actor, field: string) =>
+    lab.at((control) => {
+      const refuse = () => Promise.reject(new BlanketError("FIELD_INVALID", "no.", { field }));
+      const inner = { ...control, submit: refuse, previewSubmission: refuse, setSchedule: refuse };
+      const api = control.actingAs({ owner: "ada", scope: "submit", ...actor }, inner);
+      const calls = [
+        api.submit(task, "old"),
+        api.previewSubmission(task, "old"),
+        api.setSchedule("tick", { definition }, "old"),
+      ];
+      return Promise.all(calls.map((call) => call.catch(({ message }) => message)));
+    });
+  const advice = expect.stringMatching(/^no\. .*blanket context use local/);
+  expect(await refusalsOf({}, "cwd")).toEqual([advice, advice, advice]);
+  expect(await refusalsOf({}, "tags")).toEqual(["no.", "no.", "no."]);
+  expect(await refusalsOf({ account: "ada" }, "cwd")).toEqual(["no.", "no.", "no."]);
 });
 
 test("a schedule from before accounts names the commands that free its name", async () => {
