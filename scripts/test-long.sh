@@ -16,7 +16,9 @@ stage_training() { projects --project training; }
 stage_windows() { sh scripts/test-tools.sh sshd && npm run -s test:windows; }
 stage_compat() { npm run -s test:compat; }
 stage_soak() { npm run -s soak -- --minutes 10; }
-stage_faults() { sh scripts/test-tools.sh sshd && projects --project heavy --project faults; }
+stage_faults() {
+  sh scripts/test-tools.sh sshd && projects --project heavy --project faults --project alone
+}
 stage_vm() { projects --project vm; }
 stage_properties() { projects --project property-long; }
 stage_proof() { projects --project proof; }

@@ -108,6 +108,8 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
       { name: "faults", timeoutMs: 600_000, ...realProcesses },
     ],
   },
+  // Fault tests that take all of the CPU time, or that measure a delay which others would add to.
+  { workers: 1, suites: [{ name: "alone", timeoutMs: 600_000, ...realProcesses }] },
   // An emulated machine needs a whole core to start a node within the product's own time limits.
   { workers: 1, suites: [{ name: "vm", timeoutMs: 600_000, ...realProcesses }] },
   {

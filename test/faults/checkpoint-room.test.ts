@@ -77,7 +77,7 @@ describe("on a small disk", () => {
   });
 
   it("a task saves in a loop, and fails after every third save", async () => {
-    const { node, run, peak } = await start();
+    const { node, cli, run, peak } = await start();
     const script = `
       for step in 1 2 3; do
         ${write(1, "model")}
@@ -85,10 +85,8 @@ describe("on a small disk", () => {
       done
       [ $BLANKET_ATTEMPT = 3 ]`;
     const { id } = await run(script, { retries: 2 });
-    expect(await node.reaches(id, "SUCCESS", "ERROR")).toMatchObject({
-      exitCode: 0,
-      checkpoint: "9",
-    });
+    await cli.blanket("wait", id);
+    expect(await node.task(id)).toMatchObject({ exitCode: 0, checkpoint: "9" });
     expect(peak()).toBeLessThan(3.2);
   });
 
@@ -97,16 +95,11 @@ describe("on a small disk", () => {
     const data = join(await tempDirectory(), "data");
     mkdirSync(data);
     writeFileSync(join(data, "set"), Buffer.alloc(size * megabyte, 1));
-    await cli.output(
-      "run",
-      "--wait",
-      "-f",
-      data,
-      "--retries",
-      "4",
-      "--",
-      "[ $BLANKET_ATTEMPT = 5 ]",
-    );
+    const flags = ["--wait", "-f", data, "--retries", "4"];
+    expect(await cli.blanket("run", ...flags, "--", "[ $BLANKET_ATTEMPT = 5 ]")).toMatchObject({
+      code: 0,
+      err: isLong ? expect.stringMatching(/^hint: .*--data NAME`\.\n$/) : "",
+    });
     expect(peak()).toBeLessThan(3.2);
   });
 
