@@ -105,9 +105,8 @@ test("when she leaves, nothing of hers goes on", async () => {
   await eventually("doctor names what she has left", hasAll, waitMs);
 
   for (const line of others) await root.output(line);
-  const [forgotten] = /blanket token rm web-[\w-]+/.exec(await doctor());
-  await root.output(forgotten);
-  expect(await doctor()).not.toMatch(/\bada\b/);
+  // The token of her sign-in link ends by itself.
+  await eventually("nothing is left", async () => !/\bada\b/.test(await doctor()), waitMs);
   expect(await root.output("blanket ps -aq --owner ada; blanket schedule ls -q")).toBe("");
   expect(await otter.root.run("pgrep -u ada sleep")).toMatchObject({ code: 1 });
   for (const flags of ["", `--token ${token}`]) {
