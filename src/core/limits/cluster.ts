@@ -50,9 +50,9 @@ export const clusterLimits = {
   createMsMax: 700,
   /** Votes that a node moves at once: enough to share synced writes, few enough to serve users. */
   voteMovesMax: 64,
-  /** How long a handoff may delay a shutdown without moving anything. */
+  /** How long a handoff may delay a shutdown. */
   handoffMsMax: 2_000,
-  /** The whole handoff of a drained node. Service managers commonly kill after 30 s or more. */
+  /** The same for a drained node. Service managers commonly kill after 30 s or more. */
   drainedHandoffMsMax: 20_000,
   /** How long one request to remove a node waits for its votes. Clients time out after 30 s. */
   removalWaitMsMax: 20_000,

@@ -32,12 +32,11 @@ interface HandoffDeps {
 }
 
 const pollEveryMs = 20;
+const retryEveryMs = 500;
 
-/** The monotonic time at which the handoff gives up. The rest waits until this node returns. */
+/** When the handoff gives up. The rest waits until this node returns. */
 interface Deadline {
   isPast(): boolean;
-  /** A drained node may be leaving for good, so it continues while moves succeed. */
-  progressed(): void;
 }
 
 /**
@@ -90,18 +89,9 @@ function warnOfHeldSchedules({ members, options, ports, replica }: HandoffDeps):
 }
 
 function createDeadline({ ports: { clock }, session }: HandoffDeps): Deadline {
-  const startedAt = clock.monotonic();
-  let at = startedAt + limits.handoffMsMax;
-  return {
-    isPast: () => clock.monotonic() >= at,
-    progressed() {
-      if (!session.isCordoned || clock.monotonic() >= at) return;
-      at = Math.min(
-        clock.monotonic() + limits.handoffMsMax,
-        startedAt + limits.drainedHandoffMsMax,
-      );
-    },
-  };
+  const ms = session.isCordoned ? limits.drainedHandoffMsMax : limits.handoffMsMax;
+  const at = clock.monotonic() + ms;
+  return { isPast: () => clock.monotonic() >= at };
 }
 
 async function handOffAll(deps: HandoffDeps, deadline: Deadline): Promise<void> {
@@ -120,19 +110,20 @@ async function handOffKeys(deps: HandoffDeps): Promise<void> {
 
 /** Returns whether another pass could move more. A change in progress defers a record. */
 async function handOffRecords(deps: HandoffDeps, deadline: Deadline): Promise<boolean> {
-  const { replica, decisions, ports } = deps;
+  const { replica, decisions, ports, session } = deps;
   const tasks = [...replica.liveTasks()].filter((task) => needsHandoff(deps, task));
   // Copying files can be slow, so tasks without files go first.
   const ordered = tasks.toSorted((a, b) => fileCount(a) - fileCount(b));
   const results = await mapConcurrent(ordered, limits.voteMovesMax, async (task) => {
-    if (deadline.isPast() || !needsHandoff(deps, task)) return false;
-    const isMoved = await handOffRecord(deps, task);
-    if (isMoved) deadline.progressed();
-    return isMoved;
+    return !deadline.isPast() && needsHandoff(deps, task) && handOffRecord(deps, task);
   });
   if (results.includes(true)) return true;
-  if (!tasks.some(({ id }) => decisions.isBusy(id))) return false;
-  await sleep(ports.clock, pollEveryMs);
+  const isDeferred = tasks.some(({ id }) => decisions.isBusy(id));
+  // A drained node may be leaving for good, so it waits for a successor that is only slow.
+  const isOwed = (task: LiveTask): boolean =>
+    needsHandoff(deps, task) && successorsOf(deps, task.working).length > 0;
+  if (!isDeferred && !(session.isCordoned && tasks.some(isOwed))) return false;
+  await sleep(ports.clock, isDeferred ? pollEveryMs : retryEveryMs);
   return true;
 }
 

@@ -81,3 +81,28 @@ it("hands over everything after a drain, and gets it back when it is uncordoned"
   expect(await home.ticksIn("backup", 10_000)).toHaveLength(5);
   for (const name of ["KEY", "NEW"]) await home.setSecret(name);
 });
+
+/** The drained server stops while it is the only voter of a task, and the desk does not respond. */
+async function stopBesideFrozenDesk() {
+  const home = await startHomeCluster(pair);
+  const { id } = await home.job("waits", { tags: ["nowhere"] });
+  await home.at((control) => control.drain("server"));
+  home.machines.desk.suspend();
+  home.machines.server.stopDaemon(false);
+  const stopped = () => home.until("it has stopped", async () => !home.machines.server.hasDaemon());
+  return { home, id, stopped };
+}
+
+it("waits after a drain for a node that stalls for a few seconds", async () => {
+  const { home, id, stopped } = await stopBesideFrozenDesk();
+  await home.pass(3_000);
+  home.machines.desk.resume();
+  await stopped();
+  expect(await home.at((control) => control.find(id), "desk")).toMatchObject({ voters: ["desk"] });
+});
+
+it("stops after a drain although the other node never responds", async () => {
+  const { home } = await stopBesideFrozenDesk();
+  await home.pass(21_000);
+  expect(home.machines.server.hasDaemon()).toBe(false);
+});
