@@ -137,7 +137,12 @@ const quorumRules: readonly Rule[] = [
     const record = machine.disk().get("task", request.id);
     const { notBefore } = record?.decided.spec ?? {};
     if (record === undefined || notBefore === undefined) return undefined;
-    return hasCome(cluster, record, notBefore) ? undefined : "its time has not come (F11)";
+    // The voters may have changed between the claim and the start.
+    const atClaim = record.chain.filter(
+      (epoch, index) => index === 0 || (epoch.init?.n ?? 0) < request.attempt,
+    );
+    if (hasCome(cluster, { ...record, chain: atClaim }, notBefore)) return undefined;
+    return "its time has not come (F11)";
   },
 ];
 
