@@ -35,7 +35,7 @@ export interface StreamEnd {
   /** The stream ends when either side loses this station. */
   readonly relay: Station | undefined;
   isOpen: boolean;
-  /** The description in the hello that has arrived at this end. */
+  /** The description in the hello that this end has read. A stopped network reads nothing. */
   hello?: Member;
 }
 

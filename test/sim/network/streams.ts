@@ -36,9 +36,9 @@ export function createStreams(
           if (!isSameStream(end, far)) return carryLoss(peer, end);
           trace.count(station.machine, "message", () => `to ${peer.machine}, ${labelOf(message)}`);
           peer.process.enter(() => {
-            if (!far.isOpen) return;
+            if (!far.isOpen || peer.listener === undefined) return;
             if (message.message?.kind === "hello") far.hello = message.message.member;
-            peer.listener?.message(station.id, message);
+            peer.listener.message(station.id, message);
           });
         },
         broken: () => lose(end),
