@@ -1,5 +1,6 @@
 import { sameData } from "../../../src/core/compare.ts";
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
+import { type TaskRecord, votersOf } from "../../../src/core/record/record.ts";
 import type { RegisterState } from "../../../src/core/register/acceptor-state.ts";
 import { hasGone } from "../../../src/core/register/gone.ts";
 import { compareBallots, quorum, type Value } from "../../../src/core/register/value.ts";
@@ -42,6 +43,11 @@ export function createVotes(): Votes {
     if (left.length < quorum(ids.length)) forgotten.add(id);
   }
 
+  /** A schedule can create a run after the run's voters were lost, so that nobody votes on it. */
+  function created(record: TaskRecord): void {
+    if (!voters.has(record.id)) look(record.id, votersOf(record));
+  }
+
   return {
     started(node, id, attempt) {
       if (!forgotten.has(id)) oracle.started(node, id, attempt);
@@ -60,6 +66,7 @@ export function createVotes(): Votes {
     believable: (id) => oracle.valuesOf(id).concat(firstClaims.get(id) ?? []),
     synced(node, disk, operations) {
       for (const operation of operations) {
+        if (operation.table === "task" && operation.kind === "put") created(operation.value);
         if (operation.table !== "register") continue;
         const place = `${node} ${operation.key}`;
         if (operation.kind === "delete") {
