@@ -33,6 +33,8 @@ const poolLimit = 2;
 const maxParallel = 3;
 const tickMs = 1_000;
 const poll = { timeout: withinMs };
+/** The many steps add up to over four minutes on a busy machine. Each wait has its own limit. */
+const timeout = 420_000;
 
 /** `steps` is the number of the workflow's tasks that have started when the wave is held. */
 const waves = [
@@ -93,7 +95,7 @@ function writeTypes(directory: string, gates: Gates): string {
   return jobs;
 }
 
-test("the work of the release survives an upgrade", async () => {
+test("the work of the release survives an upgrade", { timeout }, async () => {
   const directory = await tempDirectory();
   const gates = createGates(directory);
   const jobs = writeTypes(directory, gates);
