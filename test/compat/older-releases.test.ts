@@ -1,5 +1,5 @@
 /** Nodes before the release are refused while they run, and have two ways up (docs/install.md). */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { baselineRelease } from "../../src/core/features.ts";
 import { limits } from "../../src/core/limits.ts";
@@ -59,12 +59,15 @@ test("0.4.0 is refused, and comes up node by node through the release", async ()
   await start(0, current);
   await expect.poll(async () => (await statusOf(nodes[0])).refusedNodes, poll).toHaveLength(2);
   expect(await statusOf(nodes[0])).toMatchObject({ peers: [] });
-  expect(await call(nodes[0], "GET", "/node/otter")).toMatchObject({ isRefused: true });
-  await expectRemedy(nodes[0], "otter", old);
   const cli = (...words) => runCli(current, [...words, "--url", nodes[0].url]);
-  expect((await cli("ls", "nodes")).out).toMatch(/^otter +too-old /m);
   await nodes[0].reaches(running[1].id, "HELD");
-  expect((await cli("why", running[1].id)).err).toContain("otter runs 0.4.0, which is too old");
+  // If the silent connection drops, the old node counts as dead until its next hello.
+  await vi.waitFor(async () => {
+    expect(await call(nodes[0], "GET", "/node/otter")).toMatchObject({ isRefused: true });
+    await expectRemedy(nodes[0], "otter", old);
+    expect((await cli("ls", "nodes")).out).toMatch(/^otter +too-old /m);
+    expect((await cli("why", running[1].id)).err).toContain("otter runs 0.4.0, which is too old");
+  }, poll);
   await nodes[0].kill("SIGTERM");
   await start(0, release);
 
