@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { defineConfig } from "vitest/config";
+import { defineConfig, type TestTagDefinition } from "vitest/config";
 
 import { simulationFlags } from "./sim/command/v8-flags.ts";
 import { SlowFirst } from "./support/slow-first.ts";
@@ -30,6 +30,10 @@ process.env["XDG_STATE_HOME"] = join(tmpdir(), `blanket-test-state-${process.get
 const seed = process.env["BLANKET_SEED"] ?? "7";
 const seeded = { setupFiles: ["test/support/fixed-seed.ts"] };
 
+const smoke = { name: "smoke", description: "Too slow for `npm test`, but CI runs it." };
+/** CI runs the smoke tests that only compute at a low priority, which makes each of them slow. */
+const computing = { tags: [{ ...smoke, timeout: 1_200_000 }] };
+
 interface Suite {
   readonly name: string;
   /** The folder under test/, if it differs from the name. */
@@ -40,6 +44,7 @@ interface Suite {
   readonly setupFiles?: string[];
   readonly execArgv?: string[];
   readonly env?: Record<string, string>;
+  readonly tags?: TestTagDefinition[];
 }
 
 /**
@@ -51,9 +56,9 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
   {
     workers: 2,
     suites: [
-      { name: "unit", timeoutMs: 30_000, ...seeded },
-      { name: "property", timeoutMs: 60_000, ...seeded },
-      { name: "sim", timeoutMs: 120_000, execArgv: simulationFlags },
+      { name: "unit", timeoutMs: 30_000, ...seeded, ...computing },
+      { name: "property", timeoutMs: 60_000, ...seeded, ...computing },
+      { name: "sim", timeoutMs: 120_000, execArgv: simulationFlags, ...computing },
     ],
   },
   {
@@ -121,6 +126,7 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
         timeoutMs: 600_000,
         env: { BLANKET_RUNS: process.env["BLANKET_RUNS"] ?? "2000", BLANKET_SEED: seed },
         ...seeded,
+        ...computing,
       },
       { name: "proof", timeoutMs: 1_200_000, ...realProcesses },
     ],
@@ -156,6 +162,7 @@ const projects = groups.flatMap(({ workers, suites }, groupOrder) =>
       hookTimeout: timeoutMs,
       maxWorkers: workers,
       sequence: { groupOrder },
+      tags: [smoke],
       ...setup,
     },
   })),
@@ -166,7 +173,6 @@ export default defineConfig({
     root,
     projects,
     reporters: ["./test/support/summary-reporter.ts"],
-    tags: [{ name: "smoke", description: "Too slow for `npm test`, but CI runs it." }],
     // A worker loads the source once and then runs many files, so a test must undo any change to
     // global state. reset.ts is the safety net.
     isolate: false,

@@ -27,7 +27,7 @@ describe("an engine in an unkind world", () => {
     for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) started += await live(seed);
     // A single seed, lived through once more, may be a quiet one.
     expect(started).toBeGreaterThan(seeds < 50 ? 0 : seeds * 5);
-  }, 1_200_000);
+  });
 
   it("lives the same life again with the same seed", async () => {
     expect(await live(77)).toBe(await live(77));

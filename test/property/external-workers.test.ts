@@ -188,4 +188,4 @@ it(`external workers break no promise in ${seeds} seeds`, async () => {
   let count = 0;
   for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) count += await live(seed);
   expect(count).toBeGreaterThan(seeds);
-}, 1_200_000);
+});

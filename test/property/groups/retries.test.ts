@@ -132,7 +132,7 @@ async function startModel(steps, rows) {
   return { cluster, inputs, edit, joins };
 }
 
-it("gives a retry the outputs of a fresh run", { timeout: 1_200_000 }, async () => {
+it("gives a retry the outputs of a fresh run", async () => {
   const anyCase = fc.tuple(
     fc.array(anyStep, { minLength: 2, maxLength: 5 }),
     anyRows,

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { scheduleDefaults } from "../../../../src/core/spec/schedule-definition.ts";
 import { startGroupCluster } from "../../../support/group-cluster.ts";
 
-test("a year of nightly runs leaves as much as a month does", { timeout: 1_200_000 }, async () => {
+test("a year of nightly runs leaves as much as a month does", async () => {
   const { script, machines, at, pass, submit, upload, ended, runsOf } = await startGroupCluster([
     "rabbit",
   ]);

@@ -80,4 +80,4 @@ test("an anacron job that is caught up or repeated waits for its hours", async (
   }
   await pass(15 * minute);
   expect([await list({}), sent]).toMatchObject([[{ state: "SUCCESS" }], []]);
-}, 1_200_000);
+});
