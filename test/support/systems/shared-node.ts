@@ -52,7 +52,10 @@ export async function startSharedNode(types: Readonly<Record<string, string>>, t
     args: ["--config", config],
   });
 
-  /** Sends `METHOD /path` with curl as a real user. A stream of events is cut after 3 s. */
+  /**
+   * Sends `METHOD /path` with curl as a real user. A stream of events is cut once it has carried a
+   * task's progress.
+   */
   function call(
     { user, token, host = "127.0.0.1", headers = [] }: Who,
     route: string,
@@ -60,26 +63,23 @@ export async function startSharedNode(types: Readonly<Record<string, string>>, t
   ) {
     const [method = "", path = ""] = route.split(" ");
     const args = [
-      [
-        "-s",
-        "--noproxy",
-        "*",
-        "-w",
-        "\n%{http_code}",
-        "-X",
-        method,
-        `http://${host}:${node.port}${path}`,
-      ],
-      ["--max-time", path.startsWith("/events") ? "3" : "60"],
+      ["-sN", "--noproxy", "*", "--max-time", "60", "-w", "%{stderr}%{http_code}"],
+      ["-X", method, `http://${host}:${node.port}${path}`],
       [...headers, ...(token ? [`Authorization: Bearer ${token}`] : [])].flatMap((h) => ["-H", h]),
       typeof body === "object" ? ["--json", JSON.stringify(body)] : [],
       typeof body === "string" ? ["-H", "Content-Type: text/plain", "--data-binary", body] : [],
     ].flat();
     const options = { uid: userIds[user], gid: userIds[user], cwd: "/", maxBuffer: 2 ** 26 };
     return new Promise<{ status: number; text: string }>((resolve) => {
-      execFile("curl", args, options, (_cut, out) =>
-        resolve({ status: Number(out.slice(-3)), text: out.slice(0, -4) }),
+      const { stdout } = execFile("curl", args, options, (_cut, text, status) =>
+        resolve({ status: Number(status), text }),
       );
+      if (!path.startsWith("/events")) return;
+      let events = "";
+      stdout?.on("data", (chunk: string) => {
+        events += chunk;
+        if (/^event: task:progress\n[^]*\n\n/m.test(events)) stdout.destroy();
+      });
     });
   }
 
