@@ -26,6 +26,11 @@ export interface Started {
 }
 
 /** The command line against one node: each call is a process. */
+interface Place {
+  readonly cwd?: string;
+  readonly variables?: Readonly<Record<string, string>>;
+}
+
 export interface Cli {
   start(args: readonly string[], environment?: Readonly<Record<string, string>>): Started;
   blanket(...args: readonly string[]): Promise<Ended>;
@@ -47,13 +52,13 @@ export function observe(child: ChildProcessWithoutNullStreams): Started {
   return { child, ended, out: () => out };
 }
 
-export function createCli(url: string): Cli {
+export function createCli(url: string, { cwd, variables }: Place = {}): Cli {
   function start(
     args: readonly string[],
     environment: Readonly<Record<string, string>> = {},
   ): Started {
-    const env = { ...process.env, BLANKET_URL: url, ...environment };
-    return observe(spawn(launcher, args, { env }));
+    const env = { ...process.env, BLANKET_URL: url, ...variables, ...environment };
+    return observe(spawn(launcher, args, { env, cwd }));
   }
 
   function blanket(...args: readonly string[]): Promise<Ended> {

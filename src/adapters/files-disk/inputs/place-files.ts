@@ -1,4 +1,4 @@
-import { chmodSync, constants } from "node:fs";
+import { chmodSync, constants, rmSync } from "node:fs";
 import { chmod, mkdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
@@ -12,6 +12,7 @@ import {
 import { BlanketError, errnoOf } from "../../../core/errors.ts";
 import { modifiedAtOf } from "../../../core/output/file-times.ts";
 import { bytesOfAll } from "../../../core/output/large-files.ts";
+import { resultFileName } from "../../../core/output/result.ts";
 import { originalsName } from "../../../core/pack/report.ts";
 import type { FileReference } from "../../../core/spec/file-reference.ts";
 import type { DirectoryPlan } from "../../../ports/directory-plan.ts";
@@ -33,13 +34,20 @@ export async function placeInputs(
   plan: DirectoryPlan,
   ...rest: [blobs: BlobSource, taskUmask?: number]
 ): ReturnType<typeof placeFiles> {
-  if (plan.manifest === undefined) return placeFiles(directory, plan, ...rest);
+  if (plan.manifest === undefined) return placeWithoutResult(directory, plan, ...rest);
   await writeFile(join(directory, plan.manifest.name), plan.manifest.text);
   if (isEmpty(plan)) return new Map();
   await mkdir(join(directory, originalsName));
-  const uploads = await placeFiles(join(directory, originalsName), plan, ...rest);
+  const uploads = await placeWithoutResult(join(directory, originalsName), plan, ...rest);
   return new Map(Array.from(uploads, ([path, sha256]) => [`${originalsName}/${path}`, sha256]));
 }
+
+/** After `--get .`, the uploads have the last run's result, to which the command would append. */
+const placeWithoutResult: typeof placeFiles = async (directory, plan, ...rest) => {
+  const uploads = await placeFiles(directory, plan, ...rest);
+  if (!isEmpty(plan)) rmSync(join(directory, resultFileName), { force: true, recursive: true });
+  return uploads;
+};
 
 export function isEmpty({ files, include, links = [] }: InputPlan): boolean {
   return files.length === 0 && include.length === 0 && links.length === 0;

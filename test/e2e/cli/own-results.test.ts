@@ -1,0 +1,56 @@
+/**
+ * Goal: no earlier task's files pass for a task's result or inputs, and a result keeps no secret.
+ * Method: the real CLI against one real node, with single tasks and with packs.
+ *
+ * @module-tag smoke
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { createCli } from "../../support/cli.ts";
+import { startTestNode } from "../../support/node.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
+
+const secret = "correct-horse-battery";
+let node;
+
+beforeAll(async () => {
+  node = await startTestNode();
+});
+
+afterAll(() => node.dispose());
+
+async function project() {
+  const cwd = await tempDirectory();
+  writeFileSync(join(cwd, "train.py"), "");
+  return { cwd, ...createCli(node.url, { cwd, variables: { TOKEN: secret } }) };
+}
+
+describe.each([
+  { kind: "a task", flags: [] },
+  { kind: "an item of a pack", flags: ["--array", "1-2", "--pack", "2"] },
+])("$kind", ({ flags }) => {
+  async function run(cli, ...args) {
+    await cli.blanket("run", "--wait", "-f", ".", ...flags, ...args);
+    const task = JSON.parse(await cli.output("show", "last", "--json"));
+    if (flags.length === 0) return { ...task, root: task.id };
+    const [pack] = JSON.parse(await cli.output("ps", "--group", task.id, "--json"));
+    return { ...(await node.task(`${pack.id}?item=2`)), root: task.id };
+  }
+
+  it("does not report the result of an earlier run that was uploaded again", async () => {
+    const cli = await project();
+    writeFileSync(join(cli.cwd, "blanket.output"), "LOSS=1\nOLD=1\n");
+    const { result } = await run(cli, "--", "echo LOSS=2 >> $BLANKET_OUTPUT");
+    expect(result).toStrictEqual({ LOSS: "2" });
+  });
+});
+
+it("a second run with --get . replaces the first one's result", async () => {
+  const { cwd, blanket } = await project();
+  for (const name of ["FIRST", "SECOND"])
+    await blanket("run", "-f", ".", "--get", ".", "--", `echo ${name}=1 >> $BLANKET_OUTPUT`);
+  expect(readFileSync(join(cwd, "blanket.output"), "utf8")).toBe("SECOND=1\n");
+});
