@@ -289,6 +289,8 @@ export interface Files extends BlobFiles {
     attempt: number,
     wanted: CheckpointSelection,
   ): Promise<PackedCheckpoint>;
+  /** Replaces the content of an ended attempt's `resultFileName`, which keeps its owner. */
+  rewriteResult(id: TaskId, attempt: number, text: string): Promise<void>;
   /**
    * Whether the attempt's directory may have the entry `name`. Synchronous, so that an
    * outcome without one shares its write with the next claim. Never throws.

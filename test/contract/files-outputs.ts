@@ -2,6 +2,8 @@
  * Goal: every Files adapter packs the same outputs, and keeps no old tries of a sensor.
  * Method: part of the suite in files.ts. Outputs are unpacked as another task's upload.
  */
+import { text } from "node:stream/consumers";
+
 import { describe, expect, it } from "vitest";
 
 import type { Files } from "../../src/ports/files.ts";
@@ -69,6 +71,12 @@ export function describeOutputs(name: string, open: () => Promise<FilesHarness>)
       await expect(files.packOutputs(id, 1, ["out"], 100)).rejects.toMatchObject({
         code: "UPLOAD_TOO_LARGE",
       });
+    });
+
+    it("have a result that can be replaced by a shorter one", async () => {
+      const files = await openWritten();
+      await files.rewriteResult(id, 1, "A=1");
+      expect(await text((await files.open(id, "blanket.output")).read())).toBe("A=1");
     });
 
     it("tell a task that wrote no files from one that did", async () => {

@@ -277,6 +277,7 @@ export function createMemoryFiles(
       if (saved) await beforeStore?.();
       return { blob: saved && (await pack(saved)), leftOut: [] };
     },
+    rewriteResult: async (id, _attempt, text) => write(id, "blanket.output", text),
     hasFile: (id, name, attempt) =>
       nodeAt(directories.get(nameOf(id, attempt)), name) !== undefined,
     hasOnlyLogs: (id) => hasOnlyLogs(directories.get(nameOf(id))),

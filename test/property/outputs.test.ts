@@ -9,7 +9,7 @@ import { expect, it } from "vitest";
 
 import { nameMatcher } from "../../src/core/input/glob.ts";
 import { outputPatternProblem } from "../../src/core/input/output-patterns.ts";
-import { parseResult } from "../../src/core/output/result.ts";
+import { parseResult, readResultFile } from "../../src/core/output/result.ts";
 
 const joined = (minLength: number, ...pieces: string[]) =>
   array(constantFrom(...pieces), { minLength, maxLength: 6 }).map((all) => all.join(""));
@@ -31,6 +31,19 @@ it("a malformed line is named by its number", async () => {
     property(nat(20), bad, string(), (before, line, rest) => {
       const reading = parseResult(`${"A=1\n".repeat(before)}${line}\n${rest}`);
       expect(reading).toMatchObject({ reason: expect.stringContaining(`line ${before + 1} `) });
+    }),
+  );
+});
+
+it("a result that had a secret is still refused once it is masked", async () => {
+  const read = (text) =>
+    readResultFile(Buffer.from(text), (all) => all.replaceAll("hunter2", "***"));
+  const lines = joined(0, "A=1\n", "B=hunter2\n", "\n");
+  await assert(
+    property(lines, lines, (before, after) => {
+      const { masked } = read(`${before}C=hunter2\n${after}`);
+      expect(masked).not.toContain("hunter2");
+      expect(read(masked).kind).toBe("problem");
     }),
   );
 });

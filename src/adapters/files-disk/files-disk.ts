@@ -222,6 +222,7 @@ function outputAccess(
   Files,
   | "packOutputs"
   | "packCheckpoint"
+  | "rewriteResult"
   | "openInTar"
   | "compress"
   | "hasFile"
@@ -239,6 +240,8 @@ function outputAccess(
       const { packCheckpoint } = await import("./outputs.ts");
       return packCheckpoint(blobs, pathOf(id, attempt), wanted);
     },
+    rewriteResult: async (id, attempt, text) =>
+      (await import("./outputs.ts")).rewriteResult(pathOf(id, attempt), text),
     openInTar: async (tar, path) => (await import("./open-in-tar.ts")).openInTar(tar, path),
     async *compress(bytes) {
       yield* (await import("../../archive/gzip.ts")).gzipped(bytes);

@@ -1,3 +1,4 @@
+import { closeSync, constants, ftruncateSync, openSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 
 import { accessOf, closedBitsOf, type ArchiveEntry } from "../../archive/entry.ts";
@@ -8,6 +9,7 @@ import { shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import { entriesToSave } from "../../core/output/checkpoint-paths.ts";
 import { modifiedAtOf } from "../../core/output/file-times.ts";
+import { resultFileName } from "../../core/output/result.ts";
 import { selectOutputs, type SelectedEntry } from "../../core/output/select.ts";
 import type {
   CheckpointSelection,
@@ -23,7 +25,7 @@ import { exists } from "./live-files.ts";
 import { openVisited } from "./open-result.ts";
 import { linkTarget, lstatBelow } from "./owner-access.ts";
 import { assertRoom } from "./room.ts";
-import { createTaskTree, type TaskTree } from "./task-tree.ts";
+import { createTaskTree, openFlags, type TaskTree } from "./task-tree.ts";
 import { blockBytes } from "./used-below.ts";
 
 type Destination = Pick<Blobs, "storeBlob" | "dropSettledBlobs">;
@@ -39,6 +41,19 @@ export async function packOutputs(
   const { tree, entries, unmatched } = await select(root, patterns);
   if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
   return { kind: "packed", blob: await store(blobs, tree, entries, bytesMax, format) };
+}
+
+/** See `Files.rewriteResult`. A crash must not leave the file empty, which is a valid result. */
+export function rewriteResult(root: string, text: string): Promise<void> {
+  return createTaskTree(root).at(resultFileName, (place) => {
+    const file = openSync(place, openFlags | constants.O_WRONLY);
+    try {
+      writeFileSync(file, text);
+      ftruncateSync(file, Buffer.byteLength(text));
+    } finally {
+      closeSync(file);
+    }
+  });
 }
 
 /** See `Files.packCheckpoint`. */

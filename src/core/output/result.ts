@@ -9,7 +9,12 @@ export type ResultReading =
       readonly kind: "result";
       readonly result: Readonly<Record<string, string>>;
     }
-  | { readonly kind: "problem"; readonly reason: string };
+  | {
+      readonly kind: "problem";
+      readonly reason: string;
+      /** Set if the file has a secret, and must get this text instead. */
+      readonly masked?: string;
+    };
 
 export const resultIsNoFile = "$BLANKET_OUTPUT is not a regular file; write NAME=value lines to it";
 
@@ -17,6 +22,9 @@ export const resultIsNoFile = "$BLANKET_OUTPUT is not a regular file; write NAME
 const pickleStart = "PICKLE=";
 
 const quotedCharsMax = 60;
+
+/** It is no result, so the attempt also fails if a crash makes its node read the file again. */
+const maskedNotice = "# Blanket has masked a secret in this file.";
 
 /** Parses `NAME=value` lines. Blank lines are skipped, and the last value of a name wins. */
 export function parseResult(text: string): ResultReading {
@@ -71,9 +79,11 @@ export function readResultFile(content: Uint8Array, mask: (text: string) => stri
   const masked = mask(kept.join("\n")).split("\n");
   const changed = kept.findIndex((line, index) => line !== masked[index]);
   if (changed === -1) return parseResult(kept.join("\n"));
-  return resultProblem(
-    `line ${changed + 1} of $BLANKET_OUTPUT contains a secret; leave it out, and give dependents the secret itself`,
-  );
+  return {
+    kind: "problem",
+    reason: `line ${changed + 1} of $BLANKET_OUTPUT contains a secret; leave it out, and give dependents the secret itself`,
+    masked: [maskedNotice, ...masked].join("\n"),
+  };
 }
 
 function isUtf8(bytes: Uint8Array): boolean {

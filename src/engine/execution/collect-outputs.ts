@@ -149,7 +149,10 @@ async function readResult(
     return resultProblem(resultIsNoFile);
   }
   const bytes = await readStart(file, limits.resultBytesMax);
-  return readResultFile(bytes, (text) => secrets.mask(decided.spec, text));
+  const reading = readResultFile(bytes, (text) => secrets.mask(decided.spec, text));
+  if (reading.kind === "problem" && reading.masked !== undefined)
+    await files.rewriteResult(id, attempt, reading.masked);
+  return reading;
 }
 
 /** Retries while another node is alive, or is about to be. */

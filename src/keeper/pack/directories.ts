@@ -110,8 +110,9 @@ function withResult(end: ItemEnd, path: string, secrets: readonly string[]): Ite
   const reading = readResultFile(readStart(path, limits.resultBytesMax + 1), (text) =>
     maskText(text, secrets),
   );
-  if (reading.kind === "problem") throw new Error(reading.reason);
-  return { ...end, result: reading.result };
+  if (reading.kind === "result") return { ...end, result: reading.result };
+  if (reading.masked !== undefined) fs.writeFileSync(path, reading.masked);
+  throw new Error(reading.reason);
 }
 
 /** Sorted, and without links to data sets, as the node lists them. */

@@ -29,9 +29,9 @@ async function project() {
 }
 
 describe.each([
-  { kind: "a task", flags: [] },
-  { kind: "an item of a pack", flags: ["--array", "1-2", "--pack", "2"] },
-])("$kind", ({ flags }) => {
+  { kind: "a task", flags: [], path: "" },
+  { kind: "an item of a pack", flags: ["--array", "1-2", "--pack", "2"], path: "2/" },
+])("$kind", ({ flags, path }) => {
   async function run(cli, ...args) {
     await cli.blanket("run", "--wait", "-f", ".", ...flags, ...args);
     const task = JSON.parse(await cli.output("show", "last", "--json"));
@@ -45,6 +45,16 @@ describe.each([
     writeFileSync(join(cli.cwd, "blanket.output"), "LOSS=1\nOLD=1\n");
     const { result } = await run(cli, "--", "echo LOSS=2 >> $BLANKET_OUTPUT");
     expect(result).toStrictEqual({ LOSS: "2" });
+  });
+
+  it("leaves no secret in the file of its result", async () => {
+    const cli = await project();
+    const command = 'printf "A=1\\nB=$TOKEN\\n" > $BLANKET_OUTPUT';
+    const { state, root } = await run(cli, "--secret", "TOKEN", "--", command);
+    expect(state).toBe("ERROR");
+    await cli.blanket("get", root, "saved");
+    const saved = readFileSync(join(cli.cwd, `saved/${path}blanket.output`), "utf8");
+    expect(saved).toMatch(/^#.*\nA=1\nB=\*\*\*\n$/);
   });
 });
 
