@@ -1,6 +1,8 @@
 // The paths that a group reserves among a task's files.
 
 import { BlanketError } from "../errors.ts";
+import { shownName } from "../file-name.ts";
+import { limits } from "../limits.ts";
 import { type FileReference, type ListedUpload, listedUploads } from "./file-reference.ts";
 import { isGroup } from "./kinds.ts";
 import type { TaskSpec } from "./spec.ts";
@@ -42,6 +44,28 @@ export const tablesDirectory = "blanket.inputs";
 
 export function isInputFile({ path }: Pick<FileReference, "path">): boolean {
   return [inputsDirectory, tablesDirectory].includes(path.split("/", 1)[0] ?? "");
+}
+
+/**
+ * After `--get .`, an uploaded directory has the outputs of the last run's dependencies. Those that
+ * the new ones do not replace would pass for theirs. `providers` has the upload of each file.
+ * @throws UPLOAD_INVALID
+ */
+export function assertNoStrayInputs(
+  providers: ReadonlyMap<string, FileReference>,
+  dependencies: readonly string[],
+  restored: readonly string[] = [],
+): void {
+  for (const name of dependencies) {
+    const prefix = `${inputsDirectory}/${name}/`;
+    for (const [path, upload] of providers) {
+      const isStray = path.startsWith(prefix) && !`${upload.path}/`.startsWith(prefix);
+      if (!isStray || restored.includes(upload.sha256)) continue;
+      const shown = shownName(path).slice(0, limits.omissionCharsMax);
+      const message = `an uploaded directory has ${shown}, which is no output of the dependency ${name}; delete or move your ${prefix}, and submit the task again.`;
+      throw new BlanketError("UPLOAD_INVALID", message, { path: shown });
+    }
+  }
 }
 
 /** An upload of a run, as opposed to its own files and the outputs of what it waited for. */

@@ -4,7 +4,7 @@
  *
  * @module-tag smoke
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -63,4 +63,24 @@ it("a second run with --get . replaces the first one's result", async () => {
   for (const name of ["FIRST", "SECOND"])
     await blanket("run", "-f", ".", "--get", ".", "--", `echo ${name}=1 >> $BLANKET_OUTPUT`);
   expect(readFileSync(join(cwd, "blanket.output"), "utf8")).toBe("SECOND=1\n");
+});
+
+it("the downloaded outputs of an earlier dependency do not join those of the new one", async () => {
+  const { cwd, blanket } = await project();
+  mkdirSync(join(cwd, "inputs"));
+  writeFileSync(join(cwd, "inputs/own.csv"), "own\n");
+  async function chain(command) {
+    await blanket("run", "--name", "fetch", "--output", "*.csv", "--", command);
+    const options = ["--after", "fetch", "-f", ".", "--get", ".", "--follow"];
+    return blanket("run", ...options, "--", "cat inputs/own.csv inputs/fetch/*");
+  }
+  await chain("echo 1 > a.csv");
+  expect(await chain("echo 2 > a.csv")).toMatchObject({ code: 0, out: "own\n2\n" });
+  expect(await chain("echo 3 > b.csv")).toMatchObject({
+    code: 1,
+    out: "",
+    err: expect.stringContaining("inputs/fetch/a.csv"),
+  });
+  rmSync(join(cwd, "inputs/fetch"), { recursive: true });
+  expect(await chain("echo 3 > b.csv")).toMatchObject({ code: 0, out: "own\n3\n" });
 });

@@ -15,6 +15,7 @@ import { bytesOfAll } from "../../../core/output/large-files.ts";
 import { resultFileName } from "../../../core/output/result.ts";
 import { originalsName } from "../../../core/pack/report.ts";
 import type { FileReference } from "../../../core/spec/file-reference.ts";
+import { assertNoStrayInputs } from "../../../core/spec/group-files.ts";
 import type { DirectoryPlan } from "../../../ports/directory-plan.ts";
 import type { Blobs } from "../blobs/blobs.ts";
 import { diskFault, isAbsence } from "../fault.ts";
@@ -22,7 +23,10 @@ import { assertRoom } from "../room.ts";
 import { createTaskTree, walkTree } from "../task-tree.ts";
 import { placeDataLinks } from "./data-links.ts";
 
-type InputPlan = Pick<DirectoryPlan, "files" | "include" | "includeFrom" | "links">;
+type InputPlan = Pick<
+  DirectoryPlan,
+  "files" | "include" | "includeFrom" | "links" | "dependencies" | "restored"
+>;
 type BlobSource = Pick<Blobs, "pathOf" | "readBlob" | "hasBlob" | "dropSettledBlobs">;
 
 /** Matches the four threads of libuv's pool. */
@@ -95,6 +99,7 @@ export async function placeFiles(
       closedBits,
     );
   }
+  assertNoStrayInputs(providers, plan.dependencies ?? [], plan.restored);
   placeDataLinks(directory, plan.links);
   if (taskUmask !== undefined && !isEmpty(plan)) await widenModes(directory, closedBits, taskUmask);
   return new Map([...providers].map(([path, { sha256 }]) => [path, sha256]));
