@@ -11,7 +11,7 @@ export interface DirectoryPlan {
   /** The hashes of the `files` that are checkpoints. Their contents count as results. */
   readonly restored?: readonly string[];
   /** The names of the task's dependencies. See `assertNoStrayInputs`. */
-  readonly dependencies?: readonly string[] | undefined;
+  readonly dependencies?: readonly string[];
   /** Files to take from another attempt's directory, in place of the checkpoint `instead`. */
   readonly unsaved?: {
     readonly id: TaskId;

@@ -27,6 +27,7 @@ import type { TaskCredentialDeps } from "../access/task-credential.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, startsFrom, type Session } from "../base/session.ts";
 import type { Drivers } from "../drivers/drivers.ts";
+import { dependencyNames } from "../files/dependency-names.ts";
 import { everyNode } from "../files/fetch-blobs.ts";
 import { fetchSlice } from "../files/fetch-slice.ts";
 import { fetchFiles } from "../files/file-lists.ts";
@@ -196,6 +197,7 @@ export async function fillDirectory(
       ...unsavedFiles(deps, planned),
       account,
       files: uploads,
+      dependencies: dependencyNames(deps, spec),
     });
     return { kind: "ready" };
   } catch (error) {

@@ -371,7 +371,6 @@ function planDirectory(
     attempt,
     files: spec.usesOnly ? uploads : withIncludes(uploads, includes),
     restored: checkpointFiles(record.checkpoint).map(({ sha256 }) => sha256),
-    dependencies: spec.after?.map(({ name }) => name),
     ...(spec.cwd !== undefined && checksCwd && { cwd: spec.cwd }),
     ...linksFor(spec, links),
     isForKeeper: traits.usesDirectory,

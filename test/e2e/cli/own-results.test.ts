@@ -84,3 +84,25 @@ it("the downloaded outputs of an earlier dependency do not join those of the new
   rmSync(join(cwd, "inputs/fetch"), { recursive: true });
   expect(await chain("echo 3 > b.csv")).toMatchObject({ code: 0, out: "own\n3\n" });
 });
+
+it.each([
+  "run --after fetch --array 1-2 -f . --wait -- true",
+  "run --after fetch --array 1-2 --pack 2 -f . --wait -- true",
+  "submit ./after.toml --after fetch -f . --wait",
+  "submit ./needs.toml -f . --wait",
+])("nor do they in a member: %s", async (line) => {
+  const { cwd, blanket } = await project();
+  const use = '[steps.use]\ncommand = "true"\n';
+  writeFileSync(join(cwd, "after.toml"), use);
+  const fetch = '[steps.fetch]\ncommand = "touch b.csv"\noutputs = ["*.csv"]';
+  writeFileSync(join(cwd, "needs.toml"), `${use}needs = ["fetch"]\n${fetch}`);
+  await blanket("run", "--name", "fetch", "--output", "*.csv", "--", "touch b.csv");
+  mkdirSync(join(cwd, "inputs/fetch"), { recursive: true });
+  writeFileSync(join(cwd, "inputs/fetch/b.csv"), "");
+  expect((await blanket(...line.split(" "))).code).toBe(0);
+  writeFileSync(join(cwd, "inputs/fetch/a.csv"), "");
+  expect(await blanket(...line.split(" "))).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("inputs/fetch/a.csv"),
+  });
+});
