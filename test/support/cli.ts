@@ -26,11 +26,6 @@ export interface Started {
 }
 
 /** The command line against one node: each call is a process. */
-interface Place {
-  readonly cwd?: string;
-  readonly variables?: Readonly<Record<string, string>>;
-}
-
 export interface Cli {
   start(args: readonly string[], environment?: Readonly<Record<string, string>>): Started;
   blanket(...args: readonly string[]): Promise<Ended>;
@@ -52,13 +47,13 @@ export function observe(child: ChildProcessWithoutNullStreams): Started {
   return { child, ended, out: () => out };
 }
 
-export function createCli(url: string, { cwd, variables }: Place = {}): Cli {
+export function createCli(url: string): Cli {
   function start(
     args: readonly string[],
     environment: Readonly<Record<string, string>> = {},
   ): Started {
-    const env = { ...process.env, BLANKET_URL: url, ...variables, ...environment };
-    return observe(spawn(launcher, args, { env, cwd }));
+    const env = { ...process.env, BLANKET_URL: url, ...environment };
+    return observe(spawn(launcher, args, { env }));
   }
 
   function blanket(...args: readonly string[]): Promise<Ended> {
